@@ -1,4 +1,4 @@
-"""Warns in a preview of new machines that Azure will refuse, for lack of quota or capacity."""
+"""Warns during a preview if Azure will reject new VMs for lack of quota or capacity."""
 
 import asyncio
 import os
@@ -14,7 +14,7 @@ _PLAN = "_plan"
 
 
 def note_plan(machine: pulumi.CustomResource, plan: offers.Machine) -> None:
-    """Remember size and zone of a machine. A preview does not know them as outputs."""
+    """Record a VM's planned size and zone, because its outputs are unknown in a preview."""
     vars(machine)[_PLAN] = plan
 
 
@@ -22,11 +22,12 @@ def warn_of_refusals(
     place: resources.Place,
     declared: Sequence[pulumi.Resource],
 ) -> None:
-    """Print why Azure will refuse some of the declared machines, as far as its CLI knows.
+    """Warn in a preview about new VMs that Azure will reject for lack of quota or capacity.
 
-    The answer arrives while Pulumi previews the resources. If no machine is new, nobody is asked.
+    The Azure CLI is queried in the background while Pulumi previews the resources. It is not
+    queried if no VM is new.
     """
-    # The CLI knows no other place.
+    # The Azure CLI can only report on real Azure.
     if not pulumi.runtime.is_dry_run() or not resources.runs_on_azure():
         return
     machines = [
@@ -34,7 +35,7 @@ def warn_of_refusals(
         for item in declared
         if isinstance(item, pulumi.CustomResource) and _PLAN in vars(item)
     ]
-    # Pulumi waits for every output.
+    # Wrap the coroutine in an output, because Pulumi waits for every output before it exits.
     _: pulumi.Output[None] = pulumi.Output.from_input(_ask_and_warn(place, machines))
 
 
@@ -45,7 +46,7 @@ async def _ask_and_warn(
     default = os.environ.get("ARM_SUBSCRIPTION_ID", "")
     subscription = azure_native.config.subscription_id or default
     answer: asyncio.Task[offers.Offers | None] | None = None
-    # If the group is new, all machines are, and Pulumi previews it first.
+    # Check the resource group first: Pulumi previews it earliest, and if it is new, so are all VMs.
     for resource in (place.group, *machines):
         if answer is None and not await resource.id.is_known():
             answer = asyncio.create_task(offers.ask(place.location, subscription))

@@ -1,4 +1,4 @@
-"""A VM that runs Docker's engine, and the set that keeps such VMs apart."""
+"""A VM that runs Docker Engine, and an availability set for such VMs."""
 
 import os
 from collections.abc import Mapping, Sequence
@@ -15,11 +15,11 @@ from azure_swarm.components.azure import resources
 from azure_swarm.components.host import engine, machine, plans
 from azure_swarm.providers.swarm import sdk
 
-# Not every region has three.
+# Not every region has three fault domains.
 _FAULT_DOMAINS = 2
 _UPDATE_DOMAINS = 5
-# The sandbox sets it: whatever their sizes say, its hosts have the processor of the
-# machine that it is on.
+# The sandbox sets this environment variable, because its hosts have the local machine's
+# architecture regardless of their VM size.
 _PLATFORM = "AZURE_SWARM_PLATFORM"
 
 
@@ -27,21 +27,25 @@ class AvailabilitySetArgs(TypedDict):
     """Arguments of an `AvailabilitySet`."""
 
     network: resources.Network
-    """The network of its hosts."""
+    """The cluster network of the hosts in the availability set."""
     fault_domains: NotRequired[Annotated[int, validators.between(1, 3)]]
-    """The number of racks, from 1 to 3; default 2, since some regions have no more.
+    """The number of fault domains (racks), from 1 to 3; default 2.
 
-    A change replaces set and hosts.
+    Some regions have only 2. A change replaces the availability set and its hosts.
     """
 
 
 class AvailabilitySet(pulumi.ComponentResource):
-    """Hosts that share neither power nor switch, for regions without zones."""
+    """An Azure availability set, for regions without availability zones.
+
+    It spreads hosts over fault domains, which have separate power supplies and network
+    switches.
+    """
 
     set_name: str
-    """The set's name on Azure."""
+    """The availability set's name on Azure."""
     id: pulumi.Output[str]
-    """The set's id on Azure."""
+    """The availability set's id on Azure."""
 
     def __init__(
         self,
@@ -57,7 +61,8 @@ class AvailabilitySet(pulumi.ComponentResource):
         super().__init__("azure-swarm:components:AvailabilitySet", name, facts, opts)
 
         place = args["network"].place
-        # Azure cannot change the number while the set has members, so it is part of the name.
+        # Azure cannot change the fault domain count of a set with members, so the count is part
+        # of the name.
         self.set_name = f"{name}-{fault_domains}"
         availability_set = compute.AvailabilitySet(
             self.set_name,
@@ -66,7 +71,7 @@ class AvailabilitySet(pulumi.ComponentResource):
             availability_set_name=self.set_name,
             platform_fault_domain_count=fault_domains,
             platform_update_domain_count=_UPDATE_DOMAINS,
-            # Managed disks need it.
+            # Managed disks require the Aligned SKU.
             sku={"name": "Aligned"},
             opts=resources.make_options(self),
         )
@@ -76,68 +81,77 @@ class AvailabilitySet(pulumi.ComponentResource):
 
 @runtime_checkable
 class LoadBalancer(Protocol):
-    """What a host needs from an `Ingress`."""
+    """The attributes of an `Ingress` that a host uses."""
 
     pool_id: pulumi.Output[str]
-    """The id of the pool of hosts that get connections."""
+    """The id of the load balancer's backend pool."""
 
 
 class ContainerHostArgs(TypedDict):
-    """Arguments of a `ContainerHost`. A change of size, zone, set or options replaces the host."""
+    """Arguments of a `ContainerHost`.
+
+    Changing the size, zone or availability set replaces the host, as do some host options.
+    """
 
     network: resources.Network
-    """The network that it joins."""
+    """The cluster network that the host joins."""
     size: NotRequired[Annotated[str, validators.size]]
     """The VM size; default Standard_B2als_v2."""
     host_options: NotRequired[options.HostOptions]
-    """Image, disk, engine and upgrades."""
+    """The VM image, OS disk, Docker version and upgrade options."""
     identity_id: NotRequired[pulumi.Input[str] | None]
     """The id of a managed identity that programs on the host can act as; default none."""
     zone: NotRequired[Annotated[str, validators.zone]]
     """The availability zone; default none."""
     availability_set: NotRequired[AvailabilitySet]
-    """The set that keeps it apart from other hosts; default none.
+    """The availability set that the host joins; default none.
 
-    Azure accepts a zone or a set, not both.
+    Azure accepts a zone or an availability set, but not both.
     """
     ingress: NotRequired[LoadBalancer]
-    """The ingress that sends it connections; default none."""
+    """The load balancer that sends connections to the host; default none."""
     standby: NotRequired[bool]
-    """Whether the ingress sends it no connections; default no.
+    """Whether to keep the host out of the load balancer's backend pool; default no.
 
-    A host that has received some before goes on until it is replaced, because the hosts
-    that take over may still have to boot.
+    A host that is already in the pool stays there until it is replaced, because the hosts that
+    take over its traffic may not have booted yet.
     """
     protect: NotRequired[bool]
-    """Whether the machine, and with it the volumes on its disk, is protected from
-    deletion; default no.
-    """
+    """Whether the VM and the volumes on its OS disk are protected from deletion; default no."""
     automation: NotRequired[bool]
-    """Whether it helps to start jobs by the clock and to scale services; default no.
+    """Whether the host takes part in starting scheduled jobs and in autoscaling; default no.
 
-    For scaling, the network must have 9181 among its `inside_ports`.
+    For autoscaling, the network's `inside_ports` must include 9181.
     """
 
 
 class ContainerHost(pulumi.ComponentResource):
-    """An immutable host; its name ends in its generation."""
+    """An immutable VM that runs Docker Engine.
+
+    Its name ends in its generation, a hash of the properties that cannot change in place.
+    """
 
     host_name: str
-    """The name with its generation, known in previews: DNS name, computer name and
-    principal of the certificate.
+    """The host's name with its generation suffix, such as manager-0-3fa9c1.
+
+    It is known in previews, and serves as the DNS name, the computer name and the principal of
+    the SSH host certificate.
     """
     zone: str
     """The availability zone; empty for none."""
     docker_version: str
     """The version that Docker's engine must have; empty for any."""
     boot_config: Mapping[str, str] | None
-    """The input of that name for its `HostReady`, which keeps it for later previews."""
+    """The hashes of the user's cloud-config sections that apply only when a host is created.
+
+    The host's `HostReady` resource stores them in the state, for later previews to compare.
+    """
     platform: str
-    """What images must be built for to run here, such as linux/amd64."""
+    """The platform that images must be built for to run on this host, such as linux/amd64."""
     private_ip: pulumi.Output[str]
-    """The address on the subnet."""
+    """The host's private IP address."""
     access: resources.Access
-    """How to reach it over SSH."""
+    """The SSH connection settings for the host."""
     machine: Sequence[pulumi.Resource]
     """The virtual machine."""
     deleted_with: pulumi.Resource | None
@@ -209,7 +223,8 @@ class ContainerHost(pulumi.ComponentResource):
         )
 
         self.host_name = spec.make_host_name(place)
-        # Set after super().__init__(), which sets an attribute for each fact, and so for the zone.
+        # Set this after super().__init__(), which overwrites an attribute for each key in
+        # `facts`, including `zone`.
         self.zone = spec.zone
         self.docker_version = host_options.docker_version
         self.boot_config = spec.boot_config or None
@@ -231,9 +246,9 @@ class ContainerHost(pulumi.ComponentResource):
         )
 
     def maintain(self, opts: pulumi.ResourceOptions) -> sdk.HostSoftware:
-        """Bring the host's files up to date whenever they change.
+        """Declare the `HostSoftware` resource, which updates the host's files in place.
 
-        The options have the provider that reaches it.
+        `opts` must contain a swarm provider that can reach the host.
         """
         args: sdk.HostSoftwareArgs = {
             "host": self.host_name,
@@ -250,15 +265,16 @@ class ContainerHost(pulumi.ComponentResource):
         update = self._software.config.make_update(our_daemon)
         if update != host_config.NO_UPDATE:
             args["config"] = update
-        # An older release, which does not know the type, forgets it without a request.
+        # `retain_on_delete` lets an older azure-swarm release, which does not know this type,
+        # remove the resource from the state without calling the provider.
         kept = pulumi.ResourceOptions(retain_on_delete=True)
         opts = pulumi.ResourceOptions.merge(opts, kept)
         return sdk.HostSoftware(f"{self.host_name}-software", args, opts)
 
     def admit_operators(self, host_name: str, opts: pulumi.ResourceOptions) -> None:
-        """Let the network's operators log in to this host, or to its jump host.
+        """Authorize the operators' SSH keys on `host_name`, which is this host or its jump host.
 
-        The options have the provider that reaches it.
+        `opts` must contain a swarm provider that can reach that host.
         """
         if self._operators is None:
             return

@@ -1,4 +1,4 @@
-"""Keeps new hosts from a version of Docker's engine with which a swarm does not work."""
+"""Prevents new hosts from using Docker Engine versions that are known to break a swarm."""
 
 from collections.abc import Iterable, Iterator
 
@@ -10,9 +10,10 @@ from azure_swarm.engine_api import versions
 
 
 def list_conflicts(version: str, hosts: Iterable[str]) -> Iterator[inputs.Conflict]:
-    """List a faulty version, unless each of these hosts has it already.
+    """If the Docker version is known to be faulty, report each host that does not use it yet.
 
-    So a host that was lost can still be replaced.
+    Hosts already deployed with that version are exempt, so that a lost host can still be
+    replaced.
     """
     fault = versions.find_fault(version)
     if fault is None:
@@ -27,7 +28,7 @@ def list_conflicts(version: str, hosts: Iterable[str]) -> Iterator[inputs.Confli
 
 
 def warn(version: str, host: pulumi.Resource) -> None:
-    """Warn if a host has a faulty version."""
+    """Warn if a host uses a Docker Engine version that is known to be faulty."""
     if fault := versions.find_fault(version):
         pulumi.warn(
             f"Docker {version} {fault}: set another dockerVersion, "

@@ -1,8 +1,8 @@
-"""A virtual machine with its SSH identity and network interface: the body of every host.
+"""The resources that every host consists of: a VM, its SSH identity and its network interface.
 
-A machine is immutable. What Azure refuses to change, such as user-data, image, zone and
-subnet, is hashed into the generation at the end of its name, so a change creates a new
-machine beside the old one.
+A VM is immutable. Properties that Azure cannot change, such as user-data, image, zone and
+subnet, are hashed into a name suffix called the generation. A replacement therefore has a new
+name, and is created alongside the old VM.
 """
 
 import base64
@@ -33,10 +33,10 @@ _POOLS = "ipConfigurations[0].loadBalancerBackendAddressPools"
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Machine:
-    """A machine to be created."""
+    """The specification of a VM to create."""
 
     name: str
-    """The logical name, without the generation."""
+    """The logical host name without the generation suffix, such as worker-0."""
     size: str
     image: images.Image
     disk_gib: int
@@ -46,20 +46,20 @@ class Machine:
     zone: str = ""
     availability_set: str = ""
     boot_config: Mapping[str, str] = dataclasses.field(default_factory=dict)
-    """The hashes of the parts of the user's cloud-config that only a new host can get."""
+    """The hashes of the user's cloud-config sections that apply only when a host is created."""
 
     @property
     def accelerated_networking(self) -> bool:
-        """True if size and image have accelerated networking."""
+        """True if both the VM size and the image support accelerated networking."""
         size_has_it = sizes.has_accelerated_networking(self.size)
         return size_has_it and self.image.has_network_drivers
 
     def make_host_name(self, place: resources.Place) -> str:
-        """Return the name with its generation: the present host's, if that is as planned.
+        """Return the host's full name, reusing the deployed name if no replacement is needed.
 
-        A new generation is a hash of every value that Azure can change only on a
-        stopped machine, or not at all. None of them is an output, since a preview must
-        know the name.
+        Otherwise the name ends in a new generation: a hash of every property that Azure can
+        change only on a stopped VM, or not at all. These properties are plain values rather
+        than outputs, because the name must be known in a preview.
         """
         facts = {
             "location": place.location,
@@ -82,14 +82,15 @@ class Machine:
         return new_name
 
     def list_differences(self, host: present.Host) -> list[str]:
-        """List why a host must be replaced.
+        """List the differences from this specification that require replacing a deployed host.
 
-        Region and subnet are fixed, and its files change in place.
+        The region and subnet are not compared, because they cannot change. Nor are the host's
+        files, which are updated in place.
         """
         machine = host.machine
         planned = self.host_options
         disk = machine["storageProfile"]["osDisk"]
-        # Azure says neither of a stopped machine.
+        # Azure does not report the disk size or disk type of a stopped VM.
         disk_gib = int(disk.get("diskSizeGB") or self.disk_gib)
         disk_type = (
             disk["managedDisk"].get("storageAccountType") or planned.host_disk_type
@@ -111,7 +112,7 @@ class Machine:
             "other encryption": (encrypted, planned.encryption_at_host),
             "another version of Docker": (host.docker_version, planned.docker_version),
         }
-        # Azure returns some ids in capitals.
+        # Compare case-insensitively, because Azure returns some ids in uppercase.
         differences = [
             fact
             for fact, (actual, plan) in facts.items()
@@ -159,10 +160,10 @@ def create_machine(
     identity_id: pulumi.Input[str] | None = None,
     protect: bool = False,
 ) -> tuple[azure_network.NetworkInterface, compute.VirtualMachine]:
-    """Create identity, interface and VM.
+    """Create a host's SSH identity, network interface and VM.
 
-    A protected VM is never deleted, and so never replaced either. Without
-    `backend_pool_ids`, an interface that exists already stays in its pools.
+    A protected VM cannot be deleted, and so cannot be replaced either. If `backend_pool_ids` is
+    None, an existing interface stays in its current load balancer pools.
     """
     host_name = machine.make_host_name(place)
     identity_args: sdk.HostIdentityArgs = {
@@ -188,8 +189,8 @@ def create_machine(
                 "subnet": _refer_to(place.subnet_id),
                 "private_ip_allocation_method": "Dynamic",
                 "public_ip_address": _refer_to(public_address_id),
-                # Not in the pool's own list of addresses, which azure-native returns
-                # empty (pulumi-azure-native#3601).
+                # Set membership here rather than in the pool's own address list, which
+                # azure-native returns empty (pulumi-azure-native#3601).
                 "load_balancer_backend_address_pools": pools or None,
             }
         ],
@@ -237,8 +238,8 @@ def create_machine(
         plan=machine.image.plan,
         identity=acts_as,
         diagnostics_profile={"boot_diagnostics": {"enabled": True}},
-        # Newer user-data must not replace a running host, which gets its files in place.
-        # And Azure refuses another key, which `rotate-keys` brings in place, too.
+        # New user-data must not replace a running host, whose files are updated in place. Azure
+        # also rejects a changed SSH key, so `rotate-keys` installs keys in place too.
         opts=resources.make_options(
             parent,
             protect=protect,
@@ -258,9 +259,10 @@ def create_machine(
 
 
 def encode_user_data(host_name: str, text: str) -> str:
-    """Return user-data in base64.
+    """Validate user-data and return it in base64.
 
-    Raise a `ComponentError`, which does not quote it, if Azure must not get it.
+    Raise a `ComponentError` if it is too large or contains a secret other than the host key.
+    The error does not quote the user-data.
     """
     expected = validators.user_data(text)
     if expected is not None:

@@ -1,4 +1,4 @@
-"""The hosts of an environment, each planned once: name, role, size, zone and labels."""
+"""The settings that determine each host's name, role, VM size, zone and labels."""
 
 import dataclasses
 from collections.abc import Iterator
@@ -9,8 +9,8 @@ from azure_swarm.components.host import plans
 from azure_swarm.compose import scalars
 
 _STORAGE = {"storage": "true"}
-# Far more than a swarm runs well with. A number with too many zeros would otherwise
-# plan hosts until memory ends.
+# Far more workers than a swarm handles well. Without a limit, a mistyped number could make
+# planning run out of memory.
 _MOST_WORKERS = 1000
 _OWN_LABEL = validators.matches(
     r"(?!storage\Z|azure-swarm\.).*",
@@ -40,29 +40,35 @@ class PlanOptions(inputs.Options):
     worker_size: Annotated[str, validators.size] = plans.SIZE
     """The VM size of workers."""
     host_sizes: _Sizes = dataclasses.field(default_factory=dict)
-    """VM sizes of single hosts, by name, such as worker-2. A change replaces that host."""
+    """VM size overrides by host name, such as worker-2. A change replaces that host."""
     host_labels: dict[str, _Labels] = dataclasses.field(default_factory=dict)
-    """Node labels of single hosts, by name, such as {worker-1: {db: "true"}}, for
-    constraints such as node.labels.db == true. A change replaces no host.
+    """Node labels by host name, such as {worker-1: {db: "true"}}.
+
+    Use them in placement constraints such as node.labels.db == true. A change does not replace
+    any host.
     """
     zones: Zones = ()
     """The availability zones that hosts are spread over."""
     availability_sets: bool = False
-    """Whether availability sets keep hosts apart where there are no zones. A change
-    replaces every host.
+    """Whether to spread hosts over fault domains with availability sets if `zones` is empty.
+
+    A change replaces every host.
     """
     fault_domains: Annotated[int, validators.between(1, 3)] = 2
-    """The fault domains of an availability set; some regions have 3. A change replaces
-    every host.
+    """The number of fault domains in each availability set.
+
+    Some regions support 3. A change replaces every host.
     """
     drained_hosts: Annotated[tuple[str, ...], validators.distinct] = ()
-    """Hosts that take no tasks, such as worker-1. Their tasks move first, and no
-    request is lost.
+    """The hosts to drain, such as worker-1.
+
+    A drained host does not run tasks. Its tasks move to other hosts first, so no request is
+    lost.
     """
     storage_host: str = "manager-0"
-    """The host with the disk that volumes are on; it has the node label storage=true.
+    """The host that the data disk is attached to. It has the node label storage=true.
 
-    After a change, the disk moves, and its services stop meanwhile. With several
+    A change moves the disk, with downtime for the services that use it. If there are several
     managers, choose a worker.
     """
 
@@ -81,18 +87,21 @@ class PlanOptions(inputs.Options):
         ]
 
     def _make_labels(self, host: str) -> dict[str, str]:
-        """Return a host's labels as text: Pulumi makes numbers and booleans of some."""
+        """Return a host's node labels as strings, adding storage=true for the storage host.
+
+        Pulumi parses some label values as numbers or booleans.
+        """
         given = self.host_labels.get(host, {})
         labels = {key: scalars.format_scalar(value) for key, value in given.items()}
         return labels | _STORAGE if host == self.storage_host else labels
 
     @property
     def in_sets(self) -> bool:
-        """True if availability sets keep the hosts apart. Zones do that by themselves."""
+        """True if hosts use availability sets, which applies only when no zones are configured."""
         return self.availability_sets and not self.zones
 
     def list_warnings(self) -> Iterator[str]:
-        """List why the failure of one zone or one rack may stop the swarm."""
+        """List a warning if the failure of one of two zones or fault domains could break quorum."""
         if self.in_sets:
             count = self.fault_domains
             places = "fault domains"
@@ -109,7 +118,7 @@ class PlanOptions(inputs.Options):
             )
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """List names of unknown hosts, and a drain of all hosts that receive traffic."""
+        """Report unknown host names, and an attempt to drain every host that receives traffic."""
         hosts = self.hosts
         names = [host.name for host in hosts]
         known = f"one of {', '.join(names)}"

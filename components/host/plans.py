@@ -1,6 +1,6 @@
-"""The plan of a cluster's hosts, before any of them exists.
+"""Describes the hosts that a cluster should have, before they are created.
 
-A setting, a file or an autoscaler can make one.
+Such a plan can come from settings, a file or an autoscaler.
 """
 
 import dataclasses
@@ -12,7 +12,7 @@ from azure_swarm.engine_api import constraints
 
 ROLES = ("manager", "worker")
 SIZE = "Standard_B2als_v2"
-# What only a deployment knows of a node.
+# Node attributes that are unknown until the host is deployed.
 _UNKNOWN = ("node.id", "node.ip", "node.platform.arch")
 
 
@@ -21,9 +21,9 @@ class HostPlan(inputs.Options):
     """A planned host."""
 
     name: str
-    """The logical name, without the generation."""
+    """The logical host name without the generation suffix, such as worker-0."""
     role: str = "manager"
-    """manager or worker."""
+    """The swarm role: manager or worker."""
     size: str = SIZE
     """The VM size."""
     labels: Mapping[str, str] = dataclasses.field(default_factory=dict, hash=False)
@@ -31,15 +31,15 @@ class HostPlan(inputs.Options):
     zone: str = ""
     """The availability zone; empty for none."""
     drained: bool = False
-    """True if it runs no tasks."""
+    """Whether the host is drained, so that it does not run tasks."""
 
     def satisfies(self, constraint: constraints.Constraint) -> bool:
-        """True if the host will satisfy a placement constraint, or nobody knows yet."""
+        """True if the host will satisfy a placement constraint, or if that is not yet known."""
         key = constraint.key
         if key in _UNKNOWN:
             return True
         if key == "node.hostname":
-            # The file may name the generation, which the plan's name lacks.
+            # The constraint may include the generation suffix, but the planned name does not.
             name = host_names.strip_generation(constraint.value.lower())
             return not constraint.equal or name == self.name
         if key.startswith("node.labels."):
@@ -59,23 +59,26 @@ def make_plan(
     size: str = SIZE,
     zones: Sequence[str] = (),
 ) -> list[HostPlan]:
-    """Return manager-0, …, worker-0, …, spread over the zones."""
+    """Plan hosts named manager-0, worker-0 and so on, spread round-robin over the zones."""
     hosts = []
     for role, count in zip(ROLES, (managers, workers), strict=True):
         for index in range(count):
-            # The zone depends only on the index, so that a new host moves no other.
+            # The zone depends only on the index, so adding a host does not move other hosts.
             zone = zones[index % len(zones)] if zones else ""
             hosts.append(HostPlan(f"{role}-{index}", role, size, zone=zone))
     return hosts
 
 
 def find_balanced_role(hosts: Sequence[HostPlan]) -> str:
-    """Return the role that receives connections: managers only do if there are no workers."""
+    """Return the role that receives load balancer traffic: worker if any exist, else manager."""
     return "worker" if any(host.role == "worker" for host in hosts) else "manager"
 
 
 def list_idle_entries(hosts: Sequence[HostPlan]) -> list[str]:
-    """List the hosts that should receive connections, if all of them are drained."""
+    """List the hosts meant to receive load balancer traffic, but only if all are drained.
+
+    If at least one such host is not drained, the list is empty.
+    """
     role = find_balanced_role(hosts)
     entries = [host for host in hosts if host.role == role]
     if not all(host.drained for host in entries):
@@ -88,7 +91,7 @@ def list_conflicts(
     *,
     has_traffic: bool,
 ) -> Iterator[inputs.Conflict]:
-    """List unknown roles, and a drain of all hosts that receive traffic."""
+    """Report unknown roles, and a plan that drains every host that receives traffic."""
     for host in hosts:
         if host.role not in ROLES:
             expected = "manager or worker, or the host would not join the swarm"

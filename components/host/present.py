@@ -1,8 +1,7 @@
-"""The hosts that the stack has.
+"""Looks up deployed hosts and related resources in the stack's previous Pulumi state.
 
-A host keeps its name, and so its machine, while that is as planned.
-
-What a host boots with differs between releases. Running hosts get it in place (`HostSoftware`).
+A host keeps its name, and therefore its VM, as long as the VM matches the plan. Boot files
+differ between azure-swarm releases, but `HostSoftware` updates them in place on running hosts.
 """
 
 import dataclasses
@@ -29,22 +28,25 @@ _OUR_RULE = re.compile(r"(tcp|udp)-([0-9]+)")
 
 @dataclasses.dataclass(frozen=True)
 class Host:
-    """A host that has booted once."""
+    """A deployed host that has booted at least once, as recorded in the Pulumi state."""
 
     name: str
-    """The name with its generation."""
+    """The host's name with its generation suffix, such as manager-0-3fa9c1."""
     machine: Mapping[str, Any]
-    """What Azure says of the machine."""
+    """The VM's properties, as Azure last reported them."""
     docker_version: str
-    """The version that its engine was to have; empty for any."""
+    """The Docker Engine version that was requested for the host; empty for any version."""
     boot_version: int
-    """The version of what it has booted with."""
+    """The version of the host's boot setup: the number of `BOOT_REASONS` that it already covers."""
     boot_config: Mapping[str, str] = dataclasses.field(default_factory=dict)
-    """The hashes of what it has booted with of the user's cloud-config, by part."""
+    """The hashes of the user's cloud-config sections that the host was created with, by section."""
 
 
 def list_hosts(name: str) -> Iterator[Host]:
-    """List the hosts with a logical name: more than one if a replacement was interrupted."""
+    """List the deployed hosts with the given logical name, such as worker-0.
+
+    There can be several if a replacement was interrupted.
+    """
     ready = {state["host"]: state for state in last_update.list_states(_READY)}
     software = {state["host"]: state for state in last_update.list_states(_SOFTWARE)}
     for machine in last_update.list_states(_MACHINE):
@@ -57,9 +59,9 @@ def list_hosts(name: str) -> Iterator[Host]:
 
 
 def list_docker_versions(name: str) -> Iterator[str]:
-    """List the versions of Docker that hosts with a logical name were to have.
+    """List the Docker versions requested for the deployed hosts with the given logical name.
 
-    A host whose machine is lost counts, too.
+    Hosts whose VMs no longer exist are included.
     """
     for state in last_update.list_states(_READY):
         if host_names.strip_generation(state["host"]) == name:
@@ -67,12 +69,12 @@ def list_docker_versions(name: str) -> Iterator[str]:
 
 
 def has_machine(name: str) -> bool:
-    """True if a virtual machine exists."""
+    """True if the previous state contains a VM with this name."""
     return bool(last_update.find_states(_MACHINE, name))
 
 
 def had_operators(network: str) -> bool:
-    """True if an update has ever begun to give operators to the hosts of a network."""
+    """True if any earlier update started to install operator SSH keys on the network's hosts."""
     states = last_update.find_states(_NETWORK, network)
     return any(state.get("hadOperators") for state in states)
 
@@ -84,13 +86,13 @@ def is_rotating_keys() -> bool:
 
 
 def find_disk_gib(name: str) -> int:
-    """Return the size of a managed disk; 0 if there is none."""
+    """Return a managed disk's size in GiB from the previous state, or 0 if it is not there."""
     sizes = [disk["diskSizeGB"] for disk in last_update.find_states(_DISK, name)]
     return int(max(sizes, default=0))
 
 
 def list_specs(name: str) -> list[Mapping[str, Any]]:
-    """List the specs of the services with a name: one for each cluster that has it."""
+    """List the deployed specs of the named service, one for each cluster that runs it."""
     specs = [state.get("spec", {}) for state in last_update.find_states(_SERVICE, name)]
     return [spec for spec in specs if Service(spec).is_readable]
 
@@ -103,12 +105,12 @@ def list_balancing_rules(name: str) -> list[str]:
 
 
 def has_balancer(name: str) -> bool:
-    """True if a load balancer exists."""
+    """True if the previous state contains a load balancer with this name."""
     return bool(last_update.find_states(_BALANCER, name))
 
 
 def list_forwarded_ports(name: str) -> list[tuple[str, int]]:
-    """List protocol and number of the ports that a load balancer forwards by our rules."""
+    """List the protocol and port of each rule that azure-swarm created on a load balancer."""
     matches = map(_OUR_RULE.fullmatch, list_balancing_rules(name))
     return [(match[1], int(match[2])) for match in matches if match]
 
@@ -118,10 +120,11 @@ def list_held_udp_ports(
     specs: Iterable[Mapping[str, Any]],
     forwarded: Collection[tuple[str, int]],
 ) -> set[int]:
-    """List the UDP ports that have been closed since a release which opened none.
+    """List the published UDP ports that must stay closed after an upgrade of azure-swarm.
 
-    The network keeps this list. If it is older than that, they are the ports that these
-    services publish already, and that are not forwarded.
+    Older releases did not open UDP ports, and an upgrade must not expose them. The list is
+    stored in the network's `heldUdpPorts` output. If the state predates that output, return the
+    UDP ports that the given services already publish but the load balancer does not forward.
     """
     for state in last_update.find_states(_NETWORK, network):
         if "heldUdpPorts" in state:
