@@ -1,4 +1,4 @@
-"""Azure Bastion: access to hosts without a machine of our own that has a public address."""
+"""Azure Bastion, which provides SSH access to the hosts without a public jump host."""
 
 from collections.abc import Sequence
 from typing import TypedDict
@@ -10,10 +10,10 @@ from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.network import public_address, security_rules
 
-# Azure knows Bastion's subnet by this name.
+# Azure requires this exact name for Bastion's subnet.
 _SUBNET = "AzureBastionSubnet"
-# In a checkout any Python 3 can run it, in the project's folder; otherwise that of the
-# virtual environment.
+# In a source checkout, any Python 3 can run this from the project directory. Otherwise it needs
+# the virtual environment's Python.
 _PROXY = "python3 -m azure_swarm.components.network.bastion_proxy"
 
 
@@ -25,18 +25,21 @@ class BastionArgs(TypedDict):
     network_name: pulumi.Input[str]
     """The virtual network's name."""
     address_space: str
-    """The network's addresses in CIDR form; Bastion gets the last /26."""
+    """The virtual network's address space in CIDR notation. Bastion uses the last /26."""
     operator_networks: Sequence[str]
     """The networks that may connect."""
     host_subnet: pulumi.Resource
-    """The hosts' subnet: Azure cannot create two subnets of one network at a time."""
+    """The hosts' subnet, which must be created before Bastion's subnet.
+
+    Azure cannot create two subnets of one virtual network at the same time.
+    """
 
 
 class Bastion(pulumi.ComponentResource):
-    """Bastion's own subnet with a security group, and a Standard host with tunnels."""
+    """An Azure Bastion host (Standard SKU, tunneling enabled) with its own subnet and NSG."""
 
     proxy_command: pulumi.Output[str]
-    """The command that connects to a host's SSH; %h and %p stand for the host's name and port."""
+    """The SSH ProxyCommand that connects to a host. %h and %p stand for its name and port."""
     resource_id: pulumi.Output[str]
     """The Bastion's id on Azure."""
 
@@ -76,7 +79,7 @@ class Bastion(pulumi.ComponentResource):
             resource_group_name=place.group_name,
             location=place.location,
             bastion_host_name=name,
-            # Basic has no tunnels, which az needs for its native client.
+            # The Basic SKU does not support tunneling, which the Azure CLI's native client needs.
             sku={"name": "Standard"},
             enable_tunneling=True,
             ip_configurations=[

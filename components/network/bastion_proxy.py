@@ -44,7 +44,8 @@ def main(arguments: list[str]) -> int:
     command += ["--target-resource-id", target, "--resource-port", port]
     command += ["--port", str(local_port)]
 
-    # In its own process group, since az is a script that starts Python, and both must end.
+    # Use a separate process group: az is a script that starts Python, and both processes must
+    # be terminated.
     tunnel = subprocess.Popen(
         command,
         stdin=subprocess.DEVNULL,
@@ -74,7 +75,7 @@ def main(arguments: list[str]) -> int:
 
 
 def _connect(tunnel: "subprocess.Popen[bytes]", port: int) -> socket.socket | None:
-    """Connect to the tunnel once it listens. Return None if az ends or the time is up."""
+    """Connect to the tunnel once it listens. Return None if az exits or the wait times out."""
     deadline = time.monotonic() + _OPEN_SECONDS
     while time.monotonic() < deadline:
         try:
@@ -96,7 +97,7 @@ def _send(connection: socket.socket) -> None:
 
 
 if __name__ == "__main__":
-    # ssh ends its ProxyCommand with a signal. Exit in the usual way, so that the tunnel ends too.
+    # ssh stops its ProxyCommand with a signal. Exit normally, so that the tunnel is closed too.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     signal.signal(signal.SIGHUP, lambda *_: sys.exit(1))
     sys.exit(main(sys.argv[1:]))

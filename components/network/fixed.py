@@ -1,7 +1,7 @@
-"""What a running environment cannot change, and the hook that refuses such a change.
+"""Rejects changes to the network settings that are immutable once an environment is deployed.
 
-The hook is on the network. All other resources wait for that, so nothing has changed
-when it refuses, with and without a preview.
+A Pulumi resource hook on the network component does the check. All other resources wait for the
+network, so a change is rejected before anything is modified, even if the preview is skipped.
 """
 
 import pulumi
@@ -10,7 +10,7 @@ from azure_swarm import arm
 from azure_swarm.components import inputs, last_update, options
 
 _GROUP = "azure-native:resources:ResourceGroup"
-# By output of the network: the option, and what messages call it.
+# Maps each network output to its option name and its description in error messages.
 _FIELDS = {
     "location": ("location", "region"),
     "subnetId": ("subnet_id", "subnet"),
@@ -22,18 +22,18 @@ _FIELDS = {
 
 
 def make_facts(network: options.NetworkOptions) -> dict[str, str]:
-    """Return what is fixed, as the network keeps it in the state."""
+    """Return the immutable network settings, in the form that is stored in the Pulumi state."""
     facts = {
-        # Azure ignores the case of ids: another spelling is the same subnet.
+        # Azure ids are case-insensitive, so a change of case is not a change of subnet.
         "subnetId": network.subnet_id.lower(),
         "location": network.location,
-        # The swarm keeps these. But the security group, which opens the port, would
-        # change before the swarm refuses.
+        # The swarm rejects changes to these values too, but only after the NSG, which opens the
+        # data path port, has been updated.
         "dataPathPort": str(network.data_path_port),
         "swarmAddressPool": network.swarm_address_pool,
         "swarmSubnetSize": str(network.swarm_subnet_size),
     }
-    # A network of somebody else's may have any range.
+    # The range of an existing subnet is managed by its owner, so it may change.
     if not network.subnet_id:
         facts["addressSpace"] = network.address_space
     return facts
@@ -43,7 +43,11 @@ def make_options(
     name: str,
     refusal: inputs.InputError | None,
 ) -> pulumi.ResourceOptions:
-    """Return the options with the hook. It also raises `refusal` for a new environment."""
+    """Return resource options with a hook that rejects changes to immutable network settings.
+
+    The hook also raises `refusal`, unless the environment is already deployed with these
+    errors.
+    """
 
     regions = _list_used_regions()
 
@@ -58,7 +62,10 @@ def make_options(
 
 
 def _list_used_regions() -> set[str] | None:
-    """List where the stack has anything but resource groups; None without a state."""
+    """List the regions in which the stack has Azure resources other than resource groups.
+
+    Return None if there is no previous state.
+    """
     resources = last_update.read_resources()
     if not resources:
         return None
@@ -70,10 +77,12 @@ def _list_used_regions() -> set[str] | None:
 
 
 def refuse_move(args: pulumi.ResourceHookArgs, regions: set[str] | None = None) -> None:
-    """Refuse to change what Azure or the swarm keeps, or the subnet of the hosts.
+    """Raise an `InputError` if an update changes an immutable network setting.
 
-    Nothing is fixed while at most an empty group exists, as in a region that Azure has
-    refused. An update that has left such a region and was killed has only its inputs.
+    These are the region, subnet and address space, and the swarm's address pool, subnet size
+    and data path port. They may still change while at most an empty resource group exists, for
+    example after Azure rejected the region. If an update then moved to another region and was
+    killed, it saved only its inputs, so these are compared instead of the outputs.
     """
     facts = args.old_outputs or {}
     if regions is not None and "location" in facts and facts["location"] not in regions:
@@ -96,12 +105,12 @@ def refuse_new(
     refusal: inputs.InputError | None,
     args: pulumi.ResourceHookArgs,
 ) -> None:
-    """Refuse what is wrong, unless the environment runs with it already."""
+    """Raise `refusal`, unless the environment is already deployed with the same invalid fields."""
     if refusal is None:
         return
     kept = [] if args.old_inputs is None else (args.old_outputs or {}).get("wrong")
     if kept is None:
-        # The state is that of an older program, which refused nothing.
+        # An older release, which did not make these checks, wrote this state.
         return
     if any(conflict.field not in kept for conflict in refusal.conflicts):
         raise refusal

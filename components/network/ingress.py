@@ -1,4 +1,4 @@
-"""The load balancer in front of the hosts: a rule with a probe for every published port."""
+"""The load balancer in front of the hosts, with a rule and health probe for each public port."""
 
 from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, NotRequired, TypedDict
@@ -12,70 +12,76 @@ from azure_swarm.components.azure import resources
 from azure_swarm.components.network import network, public_address, security_rules
 
 PROBE_SECONDS = 5
-# Azure takes a host out after so many failed probes in a row, and in after as many good ones:
-# https://learn.microsoft.com/azure/load-balancer/whats-new (known issues: probeThreshold).
+# Azure takes a host out of rotation after this many consecutive failed probes, and puts it back
+# after as many successful probes: https://learn.microsoft.com/azure/load-balancer/whats-new
+# (known issues: probeThreshold).
 PROBE_THRESHOLD = 2
-# Azure does not say how long its network needs to follow.
+# An allowance for Azure's network to act on a probe result. Azure does not document this delay.
 _REACTION_SECONDS = 5
-# A host begins to serve, or to leave, up to one interval before the next probe.
+# A host's readiness can change up to one interval before the next probe.
 NOTICE_SECONDS = PROBE_SECONDS * PROBE_THRESHOLD + _REACTION_SECONDS
-"""How long the load balancer may need until it sends connections to a host, or none."""
+"""The seconds that the load balancer may need to start or stop sending connections to a host."""
 
 
 class IngressArgs(TypedDict):
     """Arguments of an `Ingress`."""
 
     network: network.ClusterNetwork
-    """The network of its hosts.
+    """The cluster network of the backend hosts.
 
-    Its `open_ports`, or for a private address its `inside_ports`, must have the ports.
+    Its `open_ports` must include all of `ports`. With `private_address`, its `inside_ports`
+    must include them instead.
     """
     ports: Sequence[int]
     """The published TCP ports. Each is forwarded to the same port of the hosts."""
     udp_ports: NotRequired[Sequence[int]]
     """The published UDP ports, which must be among the network's `open_udp_ports`; default none."""
     udp_probes: NotRequired[Mapping[int, int]]
-    """By UDP port, the TCP port that a host must serve to get its datagrams.
+    """For each UDP port, the TCP port whose health probe decides which hosts receive traffic.
 
-    By default it is enough that the host is a member of a swarm.
+    By default, a host only needs to be a member of a swarm.
     """
     ready_paths: NotRequired[Mapping[int, Annotated[str, validators.probe_path]]]
-    """By port, the path that a service must answer with 2xx to get connections.
+    """For each port, the HTTP path that must respond with 2xx for a host to receive connections.
 
-    By default an open port is enough. A service that answers with 503 some time before
-    it stops loses no connection.
+    By default, an open port is enough. A service avoids losing connections by responding with
+    503 for some time before it stops.
     """
     zones: NotRequired[Sequence[Annotated[str, validators.one_of("1", "2", "3")]]]
-    """The zones of the public address, fixed when it is created; default none."""
+    """The availability zones of the public IP address, which cannot change later; default none."""
     private_address: NotRequired[str]
-    """A free address in the hosts' subnet, for clients in the network; default a public address."""
+    """An unused IP address in the hosts' subnet, which makes the load balancer internal.
+
+    By default, the load balancer has a public IP address.
+    """
     idle: NotRequired[bool]
-    """Whether it may have no port at all, and only keep its address; default no."""
+    """Whether the load balancer may exist without ports, to keep its IP address; default no."""
     protect: NotRequired[bool]
-    """Whether the public address is protected from deletion, since nobody gets the same
-    one again; default no.
+    """Whether the public IP address is protected from deletion; default no.
+
+    A deleted IP address cannot be recovered.
     """
 
 
 class Ingress(pulumi.ComponentResource):
-    """An address and a Standard load balancer with HTTP probes of `/ready/<port>` on every host.
+    """A Standard load balancer and its IP address, with HTTP probes of `/ready/<port>` on hosts.
 
-    It is created before the hosts: membership in its pool is a property of a host's
-    network interface.
+    It is created before the hosts, because each host's network interface refers to its backend
+    pool.
     """
 
     address: pulumi.Output[str]
-    """The address."""
+    """The load balancer's frontend IP address."""
     pool_id: pulumi.Output[str]
-    """The id of the pool of hosts that get connections."""
+    """The id of the load balancer's backend pool."""
     balancer_id: pulumi.Output[str]
     """The load balancer's id on Azure."""
     address_id: pulumi.Output[str] | None
-    """The public address's id on Azure; None for a private one."""
+    """The Azure resource id of the public IP address, or None for an internal load balancer."""
     drain_seconds: int
-    """How long it may still send connections to a host whose probes fail."""
+    """How long the load balancer may keep sending connections to a host whose probes fail."""
     ready_seconds: int
-    """How long a host must be ready until it gets connections."""
+    """How long the load balancer may take to start sending connections to a ready host."""
 
     def __init__(
         self,
@@ -155,7 +161,10 @@ class Ingress(pulumi.ComponentResource):
 
 
 def _check_ports(checks: inputs.Checks, args: IngressArgs) -> None:
-    """Require at least one port, and that the network lets all of them in."""
+    """Check that the load balancer's ports are open in the network and its UDP options are valid.
+
+    At least one port is required unless `idle` is set.
+    """
     udp_ports = args.get("udp_ports", ())
     if not udp_ports and not args.get("idle"):
         checks.require("ports", args["ports"], validators.not_empty(args["ports"]))

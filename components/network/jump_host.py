@@ -1,6 +1,6 @@
-"""The only machine with a public address.
+"""The jump host, which is the only VM with a public IP address.
 
-It accepts SSH from the operators' networks, and nothing else.
+From the internet, it accepts only SSH connections from the operators' networks.
 """
 
 import dataclasses
@@ -22,13 +22,13 @@ class JumpHostArgs(TypedDict):
     """Arguments of a `JumpHost`."""
 
     place: resources.Place
-    """The group, subnet and authority."""
+    """The resource group, subnet and SSH CA for the jump host."""
     size: Annotated[str, validators.size]
     """The VM size."""
     host_options: NotRequired[options.HostOptions]
-    """The hosts' options; their type of disk, encryption and upgrades apply here, too.
+    """The host options. Their disk type, encryption and upgrades apply to the jump host too.
 
-    The image is always Debian.
+    The jump host always runs Debian.
     """
 
 
@@ -36,9 +36,9 @@ class JumpHost(pulumi.ComponentResource):
     """A small VM through which operators and the provider reach the hosts."""
 
     host_name: str
-    """The name with its generation, which is the principal of the certificate."""
+    """The jump host's name with its generation suffix, and its SSH certificate's principal."""
     address: pulumi.Output[str]
-    """The public address."""
+    """The jump host's public IP address."""
 
     def __init__(
         self,
@@ -66,7 +66,8 @@ class JumpHost(pulumi.ComponentResource):
             host_options=host_options,
             user_data=boot.jump_host_facts(ssh.ADMIN_USER, software),
         )
-        # That of an earlier release stays until its keys must change.
+        # A jump host from an earlier release cannot update its SSH keys in place. Keep it until
+        # the keys must change.
         sealed_facts = boot.sealed_jump_host_facts(ssh.ADMIN_USER, software)
         sealed = dataclasses.replace(spec, user_data=sealed_facts)
         if present.has_machine(sealed.make_host_name(place)):
@@ -75,8 +76,8 @@ class JumpHost(pulumi.ComponentResource):
             else:
                 pulumi.info("Replaces the jump host, whose keys cannot change.", self)
         self.host_name = spec.make_host_name(place)
-        # The address has a generation too: while a host is replaced, the old and the
-        # new machine cannot share one.
+        # Each generation has its own public IP address, because the old and the new VM cannot
+        # share an address during a replacement.
         address = public_address.create(
             f"{self.host_name}-ip",
             place,
@@ -90,6 +91,6 @@ class JumpHost(pulumi.ComponentResource):
             public_address_id=address.id,
         )
         ip = public_address.keep_known(address, self)
-        # Nobody can use the address before the machine exists.
+        # Make users of the IP address wait until the VM exists.
         self.address = resources.make_dependent(ip, virtual_machine.id)
         self.register_outputs({"hostName": self.host_name, "address": self.address})

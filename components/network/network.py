@@ -1,4 +1,4 @@
-"""The network of a cluster: resource group, new or existing subnet, and the way in."""
+"""The network of a cluster: its resource group, a new or existing subnet, and SSH access."""
 
 import dataclasses
 from collections.abc import Sequence
@@ -30,35 +30,35 @@ class ClusterNetworkArgs(TypedDict):
     access_options: options.AccessOptions
     """How operators reach the hosts, and from where."""
     network_options: NotRequired[options.NetworkOptions]
-    """Region and addresses."""
+    """The Azure region and the IP address ranges."""
     host_options: NotRequired[options.HostOptions]
-    """The hosts' options, which the jump host shares as far as they apply to it."""
+    """The host options. Their disk type, encryption and upgrades apply to the jump host too."""
     open_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """TCP ports that clients on the internet may reach through the load balancer; default none."""
     open_udp_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """UDP ports that clients on the internet may reach through the load balancer; default none."""
     held_udp_ports: NotRequired[Sequence[int]]
-    """Published UDP ports that the next update is to leave closed, too; default none."""
+    """Published UDP ports to record in the state, so updates keep them closed; default none."""
     inside_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
-    """TCP ports that hosts may reach on each other, beside those of the swarm; default none."""
+    """TCP ports to open between hosts, in addition to the swarm's own ports; default none."""
     refusal: NotRequired[inputs.InputError]
-    """Why a new environment is refused.
+    """A validation error to raise before the network is created or updated; default none.
 
-    One that runs already keeps what is wrong, with a warning; default nothing.
+    If the environment is already deployed with the same invalid inputs, it is only a warning.
     """
     protect: NotRequired[bool]
-    """Whether the resource group, and with it everything, is protected from `destroy`;
-    default no.
-    """
+    """Whether `destroy` is blocked for the resource group and everything in it; default no."""
 
 
 class ClusterNetwork(pulumi.ComponentResource):
-    """Resource group, virtual network, subnet with security group and NAT gateway, SSH
-    authority and access.
+    """The network infrastructure of a cluster.
+
+    It consists of a resource group, a virtual network, a subnet with an NSG and a NAT gateway,
+    an SSH certificate authority (CA), and SSH access to the hosts.
     """
 
     place: resources.Place
-    """Where other components create their resources."""
+    """The resource group, region, subnet and SSH CA that other components use."""
     access: resources.Access
     """How to reach the hosts over SSH."""
     security_group_id: pulumi.Output[str]
@@ -68,7 +68,7 @@ class ClusterNetwork(pulumi.ComponentResource):
     open_udp_ports: list[int]
     """The UDP ports that clients on the internet may reach."""
     inside_ports: list[int]
-    """The TCP ports that hosts may reach on each other, beside those of the swarm."""
+    """The TCP ports that are open between hosts, in addition to the swarm's own ports."""
     bastion_id: pulumi.Output[str] | None
     """The id of Azure Bastion; None without it."""
 
@@ -107,7 +107,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             opts=resources.make_options(
                 self,
                 protect=args.get("protect", False),
-                # A group may hold resources of any region.
+                # A resource group can hold resources of any region, so it never needs to move.
                 ignore_changes=["resourceGroupName", "location"],
             ),
         )
@@ -116,8 +116,8 @@ class ClusterNetwork(pulumi.ComponentResource):
         ssh_subnets = [network.host_subnet]
         space = network.address_space
         if not network.subnet_id and validators.room_for_bastion(space) is None:
-            # Without Azure Bastion, too: all kinds of access have the same rules, so a
-            # move from one to another closes no way before the next one works.
+            # Allow Bastion's subnet even without Bastion. All access kinds then have the same
+            # rules, so switching does not close the old SSH route before the new route works.
             ssh_subnets.append(validators.find_bastion_subnet(space))
         security_group = azure_network.NetworkSecurityGroup(
             f"{name}-nsg",
@@ -145,7 +145,8 @@ class ClusterNetwork(pulumi.ComponentResource):
             pulumi.ResourceOptions(parent=self, ignore_changes=["comment"]),
         )
         self.place = self._create_place(authority)
-        # Hosts keep being asked after the last operator has gone.
+        # Keep managing the hosts' operator keys after the last operator is removed, so that the
+        # last keys are revoked too.
         history = {}
         if access.operators or present.had_operators(name):
             self.place = dataclasses.replace(self.place, operators=access.operator_keys)
@@ -176,8 +177,8 @@ class ClusterNetwork(pulumi.ComponentResource):
             authority=authority,
             subnet=network.subnet_id.lower() or f"{vnet_name}/{network.host_subnet}",
             subnet_id=pulumi.Output.from_input(network.subnet_id),
-            # An existing subnet may have a security group of its owner's, or none, so
-            # ours is on the interfaces.
+            # An existing subnet's owner decides whether it has an NSG, so attach our NSG to the
+            # network interfaces instead.
             interface_group_id=self.security_group_id,
         )
         if network.subnet_id:
@@ -188,7 +189,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             resource_group_name=place.group_name,
             location=network.location,
             virtual_network_name=vnet_name,
-            # Without `subnets`: inline ones, even none, conflict with the Subnet resource.
+            # Omit `subnets`: even an empty inline list conflicts with the Subnet resource.
             address_space={"address_prefixes": [network.address_space]},
             opts=self._options,
         )
@@ -236,7 +237,7 @@ class ClusterNetwork(pulumi.ComponentResource):
         direct: resources.Access = ssh.SshAccess(
             ca_public_key=self.place.authority.ca_public_key,
             operator_private_key=self.place.authority.operator_private_key,
-            # The jump host resolves no names on Azure.
+            # Connect by IP address, because the jump host cannot resolve host names on Azure.
             addresses={},
         )
         child = pulumi.ResourceOptions(parent=self)

@@ -1,4 +1,4 @@
-"""A public address on Azure."""
+"""A public IP address on Azure."""
 
 from collections.abc import Sequence
 
@@ -14,10 +14,10 @@ def create(
     opts: pulumi.ResourceOptions,
     zones: Sequence[str] = (),
 ) -> azure_network.PublicIPAddress:
-    """Create a Standard address: load balancers, NAT gateways and Bastion take no other.
+    """Create a static public IP address with the Standard SKU.
 
-    Later changes of its zones are ignored: Azure refuses them, and clients would not
-    know a new address.
+    Load balancers, NAT gateways and Bastion require this SKU. Later changes to `zones` are
+    ignored: Azure rejects them, and a replacement would change the IP address that clients use.
     """
     fixed = pulumi.ResourceOptions(ignore_changes=["zones"])
     return azure_network.PublicIPAddress(
@@ -36,6 +36,6 @@ def keep_known(
     address: azure_network.PublicIPAddress,
     parent: pulumi.Resource,
 ) -> pulumi.Output[str]:
-    """Return the IP address, which the preview of an update knows too."""
+    """Return the IP address as an output that stays known when an update is previewed."""
     name = address.pulumi_resource_name
     return resources.keep_known(name, address, address.ip_address, parent)

@@ -1,6 +1,6 @@
-"""The rules of security groups, in order of priority.
+"""The rules of the network security groups (NSGs), in order of priority.
 
-The last inbound rule closes what no other opens.
+The last inbound rule denies all traffic that no earlier rule allows.
 """
 
 from collections.abc import Sequence
@@ -9,7 +9,7 @@ from typing import Any
 from azure_swarm import boot
 
 GOSSIP_PORT = 7946
-"""The port of swarm's gossip, which is open while a host is a member."""
+"""Swarm's gossip port, on which a host listens while it is a member of a swarm."""
 
 _FIRST_PRIORITY = 100
 _PRIORITY_STEP = 10
@@ -25,13 +25,13 @@ def make_host_rules(
     inside_ports: Sequence[int] = (),
     open_udp_ports: Sequence[int] = (),
 ) -> list[dict[str, Any]]:
-    """Return the rules of hosts.
+    """Return the NSG rules for the hosts.
 
     Swarm's own ports
     (https://docs.docker.com/engine/swarm/swarm-tutorial/#open-protocols-and-ports-between-the-hosts)
-    and ESP, for encrypted overlays, are open inside the subnet. The last rule closes
-    what Azure leaves open by default, the load balancer's probes included, so these
-    have a rule of their own.
+    and ESP, for encrypted overlay networks, are open inside the subnet. The last rule denies
+    the traffic that Azure allows by default. That includes the load balancer's health probes,
+    so they need their own rule.
     """
     overlay_ports = [GOSSIP_PORT, data_path_port]
     balancer = ["AzureLoadBalancer"]
@@ -54,9 +54,9 @@ def make_host_rules(
 
 
 def make_bastion_rules(operator_networks: Sequence[str]) -> list[dict[str, Any]]:
-    """Return the rules that Azure Bastion needs.
+    """Return the NSG rules that Azure Bastion requires.
 
-    Azure refuses a security group on Bastion's subnet that lacks one of them:
+    Azure rejects an NSG on Bastion's subnet if any of these rules is missing:
     https://learn.microsoft.com/azure/bastion/bastion-nsg
     """
     network = "VirtualNetwork"
