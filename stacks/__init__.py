@@ -9,11 +9,12 @@ if TYPE_CHECKING:
 def main() -> "cluster.Cluster":
     """Declare the environment that the settings of the selected stack describe.
 
-    Resources that the program declares afterwards get its tags and its protection, too.
+    The environment's tags and destroy protection also apply to resources that the program
+    declares after this call.
     """
     from azure_swarm import failures, speed
 
-    # First, since it also shortens the imports below.
+    # Call this first, because it also speeds up the imports below.
     speed.tune()
 
     from azure_swarm.stacks import platform, settings

@@ -28,7 +28,7 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
             "model": _read_monitoring(deployed).model,
             "registry": registry,
         }
-        # Who gets alerts is a secret, with addresses and passwords.
+        # The configuration is secret because it contains the recipients' addresses and passwords.
         if config := _make_alertmanager_config(settings):
             stack_args["secrets"] = {"alertmanager": pulumi.Output.secret(config)}
         monitoring = compose_stack.ComposeStack(MONITORING, stack_args)
@@ -76,7 +76,7 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
 
     if settings.stack.lock:
         if registry.resource_id is not None:
-            # A registry that has an id on Azure is a component.
+            # A registry with an Azure resource id is always a Pulumi component.
             parent = cast(pulumi.Resource, registry)
             lock.create_lock(parent, "registry", registry.resource_id, diagnostics)
         if vault is not None:
@@ -89,7 +89,7 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
 
 
 def _create_backups(options: backups.BackupOptions, deployed: cluster.Cluster) -> None:
-    """Create the schedule, and its alert if somebody is to be told."""
+    """Create the data disk's backup schedule, and a backup alert if `notify` is set."""
     if deployed.disk is None:
         pulumi.info("Backups begin once a service has a volume on the disk.")
         return
@@ -99,7 +99,8 @@ def _create_backups(options: backups.BackupOptions, deployed: cluster.Cluster) -
         "schedule": options.backups["schedule"],
         "keep_days": options.keep_days,
     }
-    # It fails while an administrator has yet to assign roles. That must stop no service.
+    # Create the schedule after the applications. It fails until an administrator has assigned
+    # the required roles, and that failure must not block any service.
     last = pulumi.ResourceOptions(depends_on=list(deployed.applications.values()))
     schedule = sdk.BackupSchedule("backup-schedule", schedule_args, last)
     if options.notify:
@@ -112,7 +113,11 @@ def _create_backups(options: backups.BackupOptions, deployed: cluster.Cluster) -
 
 
 def _make_alertmanager_config(settings: Settings) -> str:
-    """Return the user's configuration, else one for the webhook in `notify`, else none."""
+    """Return the Alertmanager configuration as YAML, or an empty string if none applies.
+
+    The user's `alertmanager_config` takes precedence. Otherwise, if `notify` is a webhook URL,
+    generate a configuration that sends all alerts to it.
+    """
     if settings.stack.alertmanager_config or not settings.backups.has_webhook:
         return str(settings.stack.alertmanager_config)
     webhook = {"url": str(settings.backups.notify)}
@@ -124,12 +129,16 @@ def _make_alertmanager_config(settings: Settings) -> str:
 
 
 def _gather_monitoring() -> pathlib.Path:
-    """Return a folder with our files of `monitoring`; the project's own take their place."""
+    """Return a directory with the files of the `monitoring` application.
+
+    If `stacks/monitoring` exists, as in a source checkout, it is used directly. Otherwise the
+    built-in files are copied, and files in the project's `monitoring` directory override them.
+    """
     in_checkout = pathlib.Path("stacks", MONITORING)
     if in_checkout.is_dir():
         return in_checkout
 
-    # The state has this path, so it must be the same on every machine.
+    # This path is stored in the Pulumi state, so it must be the same on every machine.
     folder = pathlib.Path(build_context.FILES, f"{MONITORING}-{pulumi.get_stack()}")
     shutil.rmtree(folder, ignore_errors=True)
     shutil.copytree(pathlib.Path(__file__).with_name(MONITORING), folder)
@@ -139,7 +148,7 @@ def _gather_monitoring() -> pathlib.Path:
 
 
 def _read_monitoring(deployed: cluster.Cluster) -> compose_stack.ComposeFiles:
-    """Read the application `monitoring`, with the alerts for jobs if one has a schedule."""
+    """Read the monitoring compose files, adding job alerts if any service has a schedule."""
     folder = _gather_monitoring()
     files = [f"{folder}/compose.yaml"]
     if not any(map(automation.awaits_schedule, deployed.specs)):
@@ -158,7 +167,7 @@ def _list_sources(
     deployed: cluster.Cluster,
     vault: key_vault.KeyVault | None,
 ) -> dict[str, logs.Source]:
-    """Return the resources whose logs are kept, by the name of their diagnostic setting."""
+    """Return the resources that send logs to Log Analytics, by diagnostic setting key."""
     network = deployed.network
     ingress = deployed.ingress
     has_blobs = isinstance(deployed.registry, blob_registry.BlobRegistry)

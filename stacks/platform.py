@@ -23,7 +23,7 @@ def deploy(settings: Settings) -> cluster.Cluster:
             f"operatorNetworks lets nobody in. To allow your own address, run: {command}"
         )
 
-    # Without a name, since a stack has only one.
+    # The cluster needs no name prefix, because it is the only cluster in this stack.
     deployed = cluster.Cluster("", make_arguments(settings))
     extras.create_extras(settings, deployed)
     everything: pulumi.Output[list[pulumi.Resource]]
@@ -34,19 +34,22 @@ def deploy(settings: Settings) -> cluster.Cluster:
 
 
 async def _wait_for_all(declared: list[pulumi.Resource]) -> list[pulumi.Resource]:
-    """Return the resources once they are registered: the program may still add some."""
+    """Wait until all declared resources are registered, and return them.
+
+    The result includes resources that the program adds to the list in the meantime.
+    """
     for resource in declared:
         await resource.urn.future()
     return declared
 
 
 def make_arguments(settings: Settings) -> cluster.ClusterArgs:
-    """Return the arguments of the cluster.
+    """Convert the stack's settings to the arguments of its `Cluster`.
 
     To use another kind of registry, add it here as `registry`.
     """
     args = cluster_settings.make_arguments(settings, "registry")
-    # `deploy` has one for the whole stack.
+    # `deploy` declares a single `StackLock` for the whole stack.
     args["stack_lock"] = False
     if settings.stack.images_from:
         args["images_from"] = outputs.read_images(settings.stack.images_from)

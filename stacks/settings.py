@@ -1,7 +1,7 @@
-"""The settings of a stack: Pulumi config, read once into groups of options, which check themselves.
+"""Reads a stack's settings from the Pulumi config into validated option groups.
 
-Every field of a group is a setting, with its type, rule, default and meaning:
-`host_image` is `hostImage` in a stack's file.
+Each field of a group defines one setting: its type, validation rule, default and description.
+The field `host_image` has the key `hostImage` in a stack's config file.
 """
 
 import dataclasses
@@ -20,17 +20,17 @@ from azure_swarm.components.azure import backups, budget, key_vault, logs
 from azure_swarm.components.package import component
 from azure_swarm.compose import scalars
 
-# Every valid value is shorter. Aliases make a value of gigabytes from a file of a few lines.
+# No valid value is this long. YAML aliases can expand a few lines into a value of gigabytes.
 _LONGEST_VALUE = 65_536
 # Messages do not show the values of these settings.
 _HIDDEN = ("registry_accounts", "alertmanager_config", "secrets", "env_files", "notify")
 _EMPTY: dict[Any, type] = {Sequence: tuple, Mapping: dict}
 MONITORING = "monitoring"
-"""The application that runs if the setting of this name is on."""
+"""The name of the built-in application that the `monitoring` setting enables."""
 
 
 class SettingError(inputs.InputError):
-    """Settings were refused."""
+    """Raised when stack settings are invalid. The message names the config file and the keys."""
 
     def __init__(self, conflicts: Iterable[inputs.Conflict]) -> None:
         project = pulumi.get_project()
@@ -43,35 +43,38 @@ class SettingError(inputs.InputError):
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class StackOptions(cluster_settings.CommonOptions):
-    """What the stack as a whole has."""
+    """Options that apply to the whole stack."""
 
     applications: tuple[Annotated[str, validators.application], ...]
-    """The applications, each as name=compose file, relative to the project."""
-    images_from: Annotated[str, validators.stack] = ""
-    """Another stack, such as test; empty to build the images.
+    """The applications to deploy, each as name=path of its compose file.
 
-    Images are copied from there by their digests, once an `up` has run them there.
+    Paths are relative to the project.
+    """
+    images_from: Annotated[str, validators.stack] = ""
+    """Another stack to copy images from, such as test; empty to build the images.
+
+    Images are copied by digest, and only after an `up` has deployed them in that stack.
     """
     alertmanager_config: Annotated[str, validators.alertmanager_config] = ""
-    """Alertmanager's configuration in YAML, which says who gets alerts; if empty, the
-    webhook in `notify`.
+    """Alertmanager's configuration in YAML, which defines who receives alerts.
 
-    It must be encrypted, with `pulumi config set --secret`.
+    If empty, alerts go to the webhook in `notify`. The value must be encrypted with
+    `pulumi config set --secret`.
     """
     lock: bool = False
-    """Whether Azure refuses to delete the registry and the disk with the volumes
-    (without one, the `storage_host`), whatever tool asks.
+    """Whether Azure locks prevent any tool from deleting the registry, key vault and data disk.
 
-    You need the right to create locks.
+    Without a data disk, the VM of `storage_host` is locked instead. You need permission to
+    create management locks.
     """
 
     @property
     def compose_files(self) -> dict[str, str]:
-        """The compose files by application."""
+        """The path of each application's compose file, by application name."""
         return dict(text.split("=", 1) for text in self.applications)
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """List what conflicts between settings."""
+        """Report duplicate application names, and an invalid `images_from` or registry server."""
         applications = [text.split("=", 1)[0] for text in self.applications]
         if len(set(applications)) < len(applications):
             expected = "a list without repeated names"
@@ -84,7 +87,7 @@ class StackOptions(cluster_settings.CommonOptions):
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class Settings(cluster_settings.ClusterSettings):
-    """What differs per environment: the groups of the cluster, and those of the extras."""
+    """All settings of a stack: the cluster's options, plus backups, key vault, budget and logs."""
 
     stack: StackOptions
     backups: backups.BackupOptions
@@ -93,7 +96,7 @@ class Settings(cluster_settings.ClusterSettings):
     logs: logs.LogOptions
 
     def list_warnings(self) -> Iterator[str]:
-        """List risks of the plan, and settings that have no effect beside others."""
+        """List warnings about risky host placement and about settings that have no effect."""
         yield from super().list_warnings()
         if self.stack.alertmanager_config and not self.hosts.monitoring:
             yield "alertmanagerConfig has no effect while monitoring is off: nobody gets alerts."
@@ -109,7 +112,7 @@ class Settings(cluster_settings.ClusterSettings):
             yield "keyVaultName has no effect without secretExpiry: there is no key vault."
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """List what conflicts between groups."""
+        """List the settings whose values conflict with a setting in another option group."""
         yield from super().list_conflicts()
         if self.vault.secret_expiry:
             yield from key_vault.list_conflicts(self.access.operator_networks)
@@ -131,14 +134,18 @@ class Settings(cluster_settings.ClusterSettings):
 
 
 def load() -> Settings:
-    """Read the settings of the selected stack. Raise a `SettingError` that lists all mistakes."""
+    """Read the selected stack's settings, or raise a `SettingError` listing the invalid values."""
     config = pulumi.Config()
     keys = pulumi.runtime.config.CONFIG.get()
     return read(config, list_unknown_keys(config.name, keys))
 
 
 def read(config: pulumi.Config, conflicts: Iterable[inputs.Conflict] = ()) -> Settings:
-    """Read settings. Raise a `SettingError`, also if there are conflicts already."""
+    """Read and validate the settings in a Pulumi config.
+
+    Raise a `SettingError` if a setting is invalid, or if the caller passes in `conflicts` that
+    it found earlier.
+    """
     groups = {}
     found = list(conflicts)
     for name, kind in inputs.read_hints(Settings).items():
@@ -152,7 +159,7 @@ def read(config: pulumi.Config, conflicts: Iterable[inputs.Conflict] = ()) -> Se
                     value = _read_value(field, hint, config, checks)
                     if value is not None:
                         values[field] = value
-                # Also if a value was unreadable, so that the error has all mistakes.
+                # Validate even if a value was unreadable, so that the error lists every problem.
                 checks.check(kind, values)
             groups[name] = kind(**values)
         except inputs.InputError as error:
@@ -183,7 +190,7 @@ def list_defaults(group: type) -> dict[str, Any]:
 
 
 def _unwrap(hint: Any) -> tuple[Any, list[Any]]:
-    """Return the type of a field, and its rules."""
+    """Split a field's annotation into its type and its validation rules."""
     rules = []
     while typing.get_origin(hint) in (Annotated, NotRequired):
         hint, *rules = typing.get_args(hint)
@@ -202,7 +209,10 @@ def list_unknown_keys(
     project: str,
     keys: Iterable[str],
 ) -> list[inputs.Conflict]:
-    """List the keys that are neither ours nor the project's: a misspelt one has no effect."""
+    """Report config keys that are neither azure-swarm settings nor declared in Pulumi.yaml.
+
+    Without this check, a misspelt key would be silently ignored.
+    """
     prefix = f"{project}:"
     given = {key.removeprefix(prefix) for key in keys if key.startswith(prefix)}
     known = list_keys()
@@ -218,7 +228,11 @@ def list_unknown_keys(
 
 
 def _list_declared_keys() -> list[str]:
-    """List the keys in Pulumi.yaml. With `main`, a program runs in a folder below it."""
+    """List the config keys that the nearest Pulumi.yaml declares.
+
+    Parent directories are searched too, because Pulumi's `main` option runs the program in a
+    subdirectory.
+    """
     here = pathlib.Path.cwd()
     for folder in (here, *here.parents):
         if (file := folder / "Pulumi.yaml").exists():
@@ -232,7 +246,10 @@ def _read_value(
     config: pulumi.Config,
     checks: inputs.Checks,
 ) -> object:
-    """Return the value of a setting, or None if it has the wrong type."""
+    """Read a setting, or record a failure and return None if it cannot be read.
+
+    A setting cannot be read if it is missing, too long or of the wrong type.
+    """
     key = cluster_settings.make_key(field)
     text = config.get(key) or ""
     if len(text) > _LONGEST_VALUE:
@@ -263,9 +280,9 @@ def _read_value(
 
 
 def _hide_encrypted(variables: Any) -> Any:
-    """Hide each variable that the stack's file does not show.
+    """Mark each variable as hidden unless its value is in plain text in the stack's config file.
 
-    Pulumi only says that some entry of a setting is encrypted.
+    Pulumi only reports that a setting contains an encrypted entry, not which entry it is.
     """
     if not isinstance(variables, dict):
         return inputs.Hidden(variables)
@@ -278,7 +295,7 @@ def _hide_encrypted(variables: Any) -> Any:
 
 
 def _read_written_variables() -> Mapping[str, object]:
-    """Return the variables as the stack's file has them; none if they are elsewhere."""
+    """Return `variables` as written in the stack's config file, or an empty map if not found."""
     file = pathlib.Path(f"Pulumi.{pulumi.get_stack()}.yaml")
     try:
         config = yaml.load(file.read_bytes(), yaml.BaseLoader)["config"]
