@@ -1,4 +1,4 @@
-"""What a stack's outputs say is deployed, and whether its addresses answer."""
+"""Shows a deployment from the stack's outputs, and waits for its URLs to respond."""
 
 import asyncio
 import time
@@ -16,22 +16,23 @@ from azure_swarm.operate.health.observations import Observation
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
-# Caddy asks when it starts, and after 1, 3 and 5 minutes. That fails until the proxies serve
-# port 80, which they take from an older proxy one host at a time.
+# Caddy requests certificates at startup, and again after 1, 3 and 5 minutes. The requests fail
+# until the proxies serve port 80, which they take over from an older proxy one host at a time.
 _SITES_SECONDS = 300.0
 _PAUSE_SECONDS = 2.0
 _PROGRESS_SECONDS = 10.0
-# Each proxy fetches certificates by itself, and a survey meets only one for each name.
+# Require several consecutive successes: each proxy fetches certificates independently, and one
+# round of probes reaches only one proxy for each hostname.
 _GOOD_SURVEYS = 4
 
 
 def read_status(stack: Stack) -> status.Status:
-    """Return what the outputs say, without secrets. Raise a `ToolError` if none."""
+    """Return a `Status` from the stack's non-secret outputs; raise `ToolError` without outputs."""
     return status.make_status(stack.name, stack.public.require_outputs())
 
 
 def wait_and_show(stack: Stack, seconds: float) -> int:
-    """Wait until addresses and sites answer, show the outputs, and return the exit code."""
+    """Wait until published ports and sites respond, print the outputs, and return the exit code."""
     return max(_show_cluster(cluster, seconds) for cluster in stack.list_chosen())
 
 
@@ -57,7 +58,7 @@ def _show_cluster(stack: Stack, seconds: float) -> int:
 
 
 def wait_for_sites(stack: Stack, plan: site_probes.Plan) -> site_probes.Survey:
-    """Wait for sites that are not in the outputs, and return the last survey."""
+    """Wait for sites that are not in the stack's outputs, and return the last probe results."""
     return operate.run(_wait_for_sites(stack, plan, _SITES_SECONDS))
 
 
@@ -66,7 +67,7 @@ async def _wait_for_sites(
     plan: site_probes.Plan,
     seconds: float,
 ) -> site_probes.Survey:
-    """Ask until the sites need nothing more or the time is up; return the last survey."""
+    """Probe the sites until they are ready or the timeout expires, and return the last results."""
     started = time.monotonic()
     next_progress = 0.0
     good_surveys = 0
@@ -88,7 +89,7 @@ async def _wait_for_sites(
 
 
 def get_exit_code(seen: Observation) -> int:
-    """Return 1 if a failed release is deployed, or the swarm, an address or a site fails."""
+    """Return 1 if a failed release is deployed or the swarm, a URL or a site fails; otherwise 0."""
     if failed_releases.list_names(seen):
         return 1
     if seen.swarm_error or (seen.sites and site_checks.list_missing(seen.sites)):

@@ -1,6 +1,6 @@
-"""Finds what is wrong with a stack, and the command that fixes it.
+"""Diagnoses a stack's problems and suggests a command to fix each, without I/O.
 
-`CHECKS` lists all checks. Those of hosts are here. Pure.
+`CHECKS` lists all checks of `doctor`. The host checks are defined in this module.
 """
 
 import collections
@@ -27,11 +27,11 @@ from azure_swarm.operate.hosts import host_script
 from azure_swarm.operate.messages import Finding
 
 _DAY = 86_400.0
-# Leaving takes minutes: probes must fail, tasks must move, and the drain waits for
-# every grace period.
+# Taking a host out of service takes minutes: health probes must fail, tasks must move, and the
+# drain waits for every grace period.
 _LONGEST_LEAVE = 900.0
-# By certificate: how long before its expiry it becomes a finding, and the command that
-# renews it. Swarm itself renews a node's certificate after 50 to 80% of its 90 days.
+# For each kind of certificate: how long before expiry to report it, and the command that renews it.
+# Swarm automatically renews a node's certificate after 50 to 80% of its 90 days.
 _RENEWALS = {
     "swarm node": (7 * _DAY, "sudo systemctl restart docker"),
     "swarm root": (60 * _DAY, "docker swarm ca --rotate"),
@@ -42,9 +42,9 @@ _RETIREMENT_NOTICE = datetime.timedelta(days=90)
 
 
 def check_stopped(observation: Observation) -> list[Finding]:
-    """Find stopped machines.
+    """Report stopped VMs.
 
-    If the swarm cannot be changed without them, `observe` has already raised an error.
+    If the swarm cannot be managed without these VMs, `observe` has already raised an error.
     """
     why = "It keeps its disk, its addresses and its place in the swarm."
     return [
@@ -54,7 +54,7 @@ def check_stopped(observation: Observation) -> list[Finding]:
 
 
 def check_connections(observation: Observation) -> list[Finding]:
-    """Find hosts and engines that do not answer."""
+    """Report unreachable hosts and Docker engines that do not respond."""
     commands = observation.commands
     if observation.is_blocked:
         why = (
@@ -63,7 +63,7 @@ def check_connections(observation: Observation) -> list[Finding]:
             "missing from operatorNetworks, a VPN is down, or the jump host is. "
             "The swarm may be fine."
         )
-        # Do not suggest a refresh: it would see no host either.
+        # Do not suggest a refresh, which could not reach any host either.
         command = commands.make("status")
         if observation.jump_host:
             command = f"ssh-keyscan -T 5 {observation.jump_host}"
@@ -91,9 +91,9 @@ def check_connections(observation: Observation) -> list[Finding]:
 
 
 def check_jump_host(observation: Observation) -> list[Finding]:
-    """Find a jump host whose installation failed.
+    """Report a jump host whose cloud-init setup failed.
 
-    It works, but it may be less hardened and install no upgrades.
+    Such a jump host works, but it may be less hardened and may not install upgrades.
     """
     if not observation.jump_failure:
         return []
@@ -106,9 +106,9 @@ def check_jump_host(observation: Observation) -> list[Finding]:
 
 
 def check_leaving(observation: Observation) -> list[Finding]:
-    """Find hosts that have refused connections for longer than leaving takes.
+    """Report hosts that are stuck in the leaving state, in which they refuse new connections.
 
-    Drained hosts may refuse them forever.
+    Hosts that are configured as drained are skipped, because they may stay in that state forever.
     """
     findings = []
     for name, report in observation.reports.items():
@@ -129,7 +129,7 @@ def check_leaving(observation: Observation) -> list[Finding]:
 
 
 def check_restarts(observation: Observation) -> list[Finding]:
-    """Find hosts that need a restart, or that an interrupted one left drained."""
+    """Report hosts that need a reboot, or that an interrupted `reboot` left drained."""
     reboot = observation.commands.make("reboot")
     reasons = {
         "pending": "An upgrade, usually of the kernel or Docker, takes effect after it.",
@@ -150,7 +150,7 @@ def check_restarts(observation: Observation) -> list[Finding]:
 
 
 def check_automation(observation: Observation) -> list[Finding]:
-    """Find hosts that should help to start jobs and to scale services, and do not."""
+    """Report hosts whose required systemd units for scheduled jobs and autoscaling are inactive."""
     commands = observation.commands
     findings = []
     for name, report in observation.reports.items():
@@ -170,7 +170,7 @@ def check_certificates(observation: Observation) -> list[Finding]:
     manager = observation.swarm.manager if observation.swarm else ""
     for host, report in observation.reports.items():
         for kind, expiry in report.expiries.items():
-            # All hosts have the same root, and only a manager can renew it.
+            # All hosts share the root CA certificate, and only a manager can renew it.
             if kind == "swarm root" and host != manager:
                 continue
             # check_expired reports these.
@@ -201,7 +201,7 @@ def check_certificates(observation: Observation) -> list[Finding]:
 
 
 def check_clocks(observation: Observation) -> list[Finding]:
-    """Find clocks that differ from the others by more than network delay explains."""
+    """Report hosts whose clock skew from the other hosts is more than network delay can explain."""
     offsets = [report.clock_offset for report in observation.reports.values()]
     median = statistics.median(offsets or [0])
     why = "Certificates, logs and the managers' leases depend on it."
@@ -228,7 +228,7 @@ def check_disks(observation: Observation) -> list[Finding]:
     for name, report in observation.reports.items():
         command = observation.commands.on(name, "docker system prune --all --force")
         for path, used in report.disks.items():
-            # check_volume_disk reports the disk with the volumes.
+            # check_volume_disk reports the data disk.
             if used > DISK_LIMIT and path != disk.FOLDER:
                 what = f"The disk at {path} of host {name} is {used:.0%} full."
                 findings.append(Finding(what, why, command))
@@ -236,7 +236,7 @@ def check_disks(observation: Observation) -> list[Finding]:
 
 
 def check_logins(observation: Observation) -> list[Finding]:
-    """Find registries that refuse the login that nodes pull with."""
+    """Report registries that reject the credentials with which nodes pull images."""
     return [
         Finding(
             f"Registry {server} refuses the login of the services.",
@@ -249,7 +249,7 @@ def check_logins(observation: Observation) -> list[Finding]:
 
 
 def check_retirements(observation: Observation) -> list[Finding]:
-    """Find API versions, sizes and images that have ended or soon will."""
+    """Report Azure API versions, VM sizes and OS images in use that are retired or soon will be."""
     today = datetime.datetime.fromtimestamp(observation.now, datetime.UTC).date()
     users = collections.defaultdict(list)
     for resource in observation.resources:
@@ -265,7 +265,7 @@ def check_retirements(observation: Observation) -> list[Finding]:
     return findings
 
 
-# Causes come before their consequences.
+# Ordered so that root causes are reported before their symptoms.
 CHECKS: Sequence[Callable[[Observation], list[Finding]]] = (
     check_stopped,
     swarm_checks.check_state,

@@ -1,8 +1,8 @@
-"""Probes whether published addresses answer.
+"""Probes whether the URLs of published ports respond.
 
-A published port may speak any protocol. An HTTP status below 500 counts as an answer,
-and so does data in another protocol or a connection that stays open. A connection that
-is closed without any data does not: a load balancer without healthy hosts does that.
+A published port may use any protocol. A probe succeeds on an HTTP status below 500, on data in
+another protocol, or if the connection stays open. It fails if the connection is closed without any
+data, which is how a load balancer without healthy hosts behaves.
 """
 
 import asyncio
@@ -45,10 +45,10 @@ class Answer:
 
 
 async def probe(url: str, seconds: float = TIMEOUT_SECONDS, name: str = "") -> Answer:
-    """Probe an address once. With a `name`, ask for the site of that name there."""
+    """Probe a URL once. If `name` is given, request that virtual host."""
     parts = urllib.parse.urlsplit(url)
     if parts.scheme == "udp":
-        # Silence is all that a working server may say to a packet of another protocol.
+        # UDP cannot be probed: a healthy server may ignore a packet of another protocol.
         return Answer("not asked: UDP", True)
     if _uses_proxy(parts):
         return await run_in_thread(_probe_through_proxy, url, seconds, name)
@@ -57,13 +57,13 @@ async def probe(url: str, seconds: float = TIMEOUT_SECONDS, name: str = "") -> A
         async with _connect(parts, seconds) as connection:
             answer = await connection.request(parts, name)
         if answer is None:
-            # Servers of other protocols may close the connection on our request
-            # (PostgreSQL does), but not on silence.
+            # A non-HTTP server such as PostgreSQL may close the connection on an HTTP request, but
+            # keeps an idle connection open. So reconnect without sending anything.
             started = time.monotonic()
             async with _connect(parts, seconds) as connection:
                 data = await connection.receive()
                 if data is None:
-                    # A web server that started after the first request gets it again.
+                    # Repeat the request, in case a web server has started since the first attempt.
                     answer = (
                         await connection.request(parts, name) or connection.accepted
                     )
@@ -78,9 +78,10 @@ async def probe(url: str, seconds: float = TIMEOUT_SECONDS, name: str = "") -> A
 
 
 async def probe_all(urls: Mapping[str, str], seconds: float = 0) -> dict[str, Answer]:
-    """Probe addresses by name, all at once, until each answers or the time is up.
+    """Probe URLs concurrently until each responds or the timeout expires; return results by name.
 
-    A load balancer needs several successful probes before it uses a host.
+    Retries are needed because a load balancer uses a host only after several successful health
+    probes.
     """
     deadline = time.monotonic() + seconds
 
@@ -96,9 +97,9 @@ async def probe_all(urls: Mapping[str, str], seconds: float = 0) -> dict[str, An
 
 
 async def run_in_thread(function: Callable[..., _T], *arguments: Any) -> _T:
-    """Call a function that blocks, in a thread of its own.
+    """Run a blocking function in a dedicated thread.
 
-    asyncio's own threads are few, so calls that time out would wait for each other.
+    asyncio's default thread pool is small, so calls that time out would queue behind each other.
     """
     executor = concurrent.futures.ThreadPoolExecutor(max_workers=1)
     try:
@@ -108,7 +109,7 @@ async def run_in_thread(function: Callable[..., _T], *arguments: Any) -> _T:
 
 
 def read_headers(url: str) -> email.message.Message:
-    """Return the headers of the response to a request, whatever its status."""
+    """Send a GET request and return the response headers, regardless of the HTTP status."""
     handlers: list[urllib.request.BaseHandler] = [_NoRedirects()]
     if not _uses_proxy(urllib.parse.urlsplit(url)):
         handlers.append(urllib.request.ProxyHandler({}))
@@ -124,7 +125,7 @@ def read_headers(url: str) -> email.message.Message:
 
 
 def read_certificate(url: str, name: str, context: ssl.SSLContext) -> bytes:
-    """Return the certificate, in DER, that the server at a URL shows for a name."""
+    """Return the DER-encoded TLS certificate that the server at a URL presents for a hostname."""
     parts = urllib.parse.urlsplit(url)
     host = parts.hostname or ""
     port = parts.port or 443
@@ -159,14 +160,14 @@ async def _connect(
     try:
         yield _Connection(reader, writer, time.monotonic() - started, seconds)
     finally:
-        # An orderly close would wait for the other side's TLS.
+        # A graceful close would wait for the peer's TLS shutdown.
         writer.transport.abort()
 
 
 class _Connection:
-    """An accepted connection.
+    """An established TCP connection to the server that is being probed.
 
-    Its methods return None if the other side closes it without sending data.
+    `request` and `interpret` return None if the server closes the connection without sending data.
     """
 
     def __init__(
@@ -185,7 +186,7 @@ class _Connection:
     async def request(
         self, parts: urllib.parse.SplitResult, name: str
     ) -> Answer | None:
-        """Send an HTTP request and return the answer."""
+        """Send an HTTP request and return the probe result."""
         started = time.monotonic()
         try:
             if parts.scheme == "https":
@@ -202,16 +203,17 @@ class _Connection:
         except (ConnectionError, ssl.SSLEOFError):
             return None
         except (TimeoutError, ssl.SSLError):
-            # The other side is there, but does not speak TLS.
+            # The server is reachable, but does not use TLS.
             return self.accepted
 
         data = await self.receive()
         return self.interpret(data, self._connect_seconds + time.monotonic() - started)
 
     async def receive(self) -> bytes | None:
-        """Read the first line, or enough of it to rule out HTTP.
+        """Read the first line of the response, or enough of it to rule out HTTP.
 
-        Here None means that the other side stays silent.
+        Return None if no data arrives before the timeout, and empty bytes if the server closes the
+        connection without sending data.
         """
         data = b""
         try:
@@ -230,7 +232,7 @@ class _Connection:
         return data
 
     def interpret(self, data: bytes | None, seconds: float) -> Answer | None:
-        """Interpret received data as an answer."""
+        """Convert received data to a probe result; None if the connection closed without data."""
         if data == b"":
             return None
         if data is None or not data.startswith(b"HTTP/"):
@@ -241,7 +243,7 @@ class _Connection:
 
 
 def _interpret_status(status: str, seconds: float) -> Answer:
-    """Return the answer for an HTTP status such as '404 Not Found'."""
+    """Convert an HTTP status such as '404 Not Found' to a probe result. Below 500 is a success."""
     code = status[:3]
     if code.isdigit() and int(code) < 500:
         return Answer(f"{code} in {seconds * 1000:.0f} ms", True)
@@ -250,8 +252,8 @@ def _interpret_status(status: str, seconds: float) -> Answer:
 
 def make_context() -> ssl.SSLContext:
     """Return a context for TLS that accepts every certificate."""
-    # No certificate is valid for a bare address, and the only question is whether
-    # something answers.
+    # The certificate would not be valid for a bare IP address, and the probe only checks whether
+    # the server responds.
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
@@ -259,9 +261,9 @@ def make_context() -> ssl.SSLContext:
 
 
 def _uses_proxy(parts: urllib.parse.SplitResult) -> bool:
-    """True if the environment has a proxy for an address.
+    """True if the proxy environment variables apply to a URL.
 
-    A proxy carries only HTTP, and no loopback traffic.
+    A proxy is used only for HTTP and HTTPS, and never for loopback addresses.
     """
     host = parts.hostname or ""
     try:
@@ -276,10 +278,10 @@ def _uses_proxy(parts: urllib.parse.SplitResult) -> bool:
 
 
 class _NoRedirects(urllib.request.HTTPRedirectHandler):
-    """Treats a redirect as an answer instead of following it."""
+    """Treats an HTTP redirect as the final response instead of following it."""
 
     def redirect_request(self, *_arguments: Any) -> None:
-        """Follow nothing."""
+        """Do not follow the redirect."""
 
 
 def _probe_through_proxy(url: str, seconds: float, name: str) -> Answer:

@@ -1,6 +1,6 @@
-"""Asks hosts, managers and endpoints for what `status` and `doctor` show.
+"""Collects the data for `status` and `doctor` from hosts, managers and endpoints.
 
-It changes nothing.
+All queries are read-only.
 """
 
 import asyncio
@@ -46,14 +46,14 @@ from azure_swarm.providers.swarm.transport.hosts import (
 )
 from azure_swarm.providers.swarm.types import host_ready
 
-# A manager that has just lost the others needs half a minute to notice.
+# A manager needs half a minute to notice that it has lost contact with the other managers.
 _ENGINE_SECONDS = 45.0
 _ELECTION_SECONDS = 8.0
 _ATTEMPTS = 60
 _REPORT_SECONDS = 30.0
 _LOG_LINES = 5
 _LOGGED_LOOPS = 5
-# By service, a pattern for the lines about routes, and about the certificate of a name.
+# For each service, a grep pattern for its log lines about routes or a hostname's certificate.
 _SITE_EVENTS = {
     site_probes.PROXY: '"providerName":"http"',
     site_probes.CERTIFICATES: '"logger":"tls[.].*"identifier".*"issuer"',
@@ -68,10 +68,10 @@ _NO_PYTHON = (
 
 
 def inspect_swarm(stack: Stack) -> tuple[Swarm | None, str]:
-    """Return the real swarm, and the trouble in words.
+    """Return the live swarm state and a description of any problem in reading it.
 
-    The swarm is None if no manager describes it. The trouble says which hosts are
-    stopped or do not answer.
+    The swarm is None if no manager responds. The description names the hosts that are stopped,
+    locked or unreachable.
     """
     desired = stack.swarm
     if not desired.nodes:
@@ -112,9 +112,9 @@ def observe(stack: Stack) -> Observation:
 
 
 def make_collector(stack: Stack) -> Callable[[Hosts], Awaitable[Observation]]:
-    """Return the coroutine function that asks the hosts.
+    """Return a coroutine function that queries the hosts and builds an `Observation`.
 
-    Raise a `ToolError` if too many of them are stopped.
+    Raise `ToolError` if the jump host or at least half of the managers are stopped.
     """
     stopped = power.find_stopped(stack)
     if stopped.blocks:
@@ -161,7 +161,7 @@ def make_collector(stack: Stack) -> Callable[[Hosts], Awaitable[Observation]]:
 
         jump_failure = ""
         if swarm and access.jump_name:
-            # The jump host runs no other command than this one.
+            # This is the only command that the jump host allows.
             with contextlib.suppress(HostUnreachable):
                 output = await hosts.run(
                     access.jump_name,
@@ -219,10 +219,10 @@ async def _get(hosts: Hosts, name: str, path: str, **query: str) -> Any:
 
 
 async def read_swarm(hosts: Hosts, manager: str) -> Swarm:
-    """Return the swarm as one of its managers describes it.
+    """Read the swarm's nodes, services and tasks from a manager.
 
-    Branches and the jobs of `run` are left out: what fails there is no fault of the
-    stack. Raise a `ResourceError` if the manager does not answer.
+    Preview environments and the one-off jobs of `run` are excluded, because their failures are not
+    problems of the stack. Raise `ResourceError` if the manager does not respond.
     """
     nodes = await _get(hosts, manager, "/nodes")
     services = await _get(hosts, manager, "/services", status="true") or ()
@@ -238,10 +238,10 @@ async def _query_swarm(
     hosts: Hosts,
     inspected: Sequence[Host],
 ) -> tuple[Swarm | None, str]:
-    """Return the swarm as the first manager that answers describes it.
+    """Read the swarm state from the first manager that responds.
 
-    If none answers, return None and the errors of all managers. During an election no
-    manager answers, so wait for its end.
+    Retry briefly, because no manager responds during a leader election. If there is still no
+    response, return None and the errors of all managers.
     """
     managers = [
         host.name for host in inspected if host.membership.get("ControlAvailable")
@@ -273,7 +273,7 @@ def make_script_command(
 ) -> str:
     """Return the shell command that runs `host_script.py` as root.
 
-    `without_python` runs on hosts without python3.
+    `without_python` is the fallback command for hosts that do not have python3.
     """
     source = pathlib.Path(host_script.__file__).read_text(encoding="utf-8")
     script = shlex.quote(source)
@@ -288,11 +288,11 @@ async def collect_reports(
     inspected: Sequence[Host],
     ports: Sequence[int],
 ) -> list[Host]:
-    """Return the hosts with their reports, or with the reason for a missing report."""
-    # The readiness responder checks ports at the address of the request, so send it to
-    # the host's own address ($3).
+    """Collect each host's health report, and return the hosts with their reports or errors."""
+    # The readiness responder checks ports on the IP address at which it receives the request, so
+    # use the host's own IP address ($3 of SSH_CONNECTION).
     arguments = f'doctor "$3" {" ".join(map(str, ports))}'
-    # A host without python3 is healthy: its clock and engine are checked without it.
+    # Missing python3 is not an error: the clock and engine checks do not need it.
     script = make_script_command(arguments, without_python="echo '{}'; exit 0")
     command = f"set -- $SSH_CONNECTION; {script}"
 
@@ -325,9 +325,9 @@ async def collect_reports(
 
 
 def find_expiry(certificate: str) -> float | None:
-    """Return when an X.509 or OpenSSH certificate expires.
+    """Return the expiry time of an X.509 or OpenSSH certificate as a Unix timestamp.
 
-    Return None if it never does, or if the text is no certificate.
+    Return None if the certificate never expires or the text is not a certificate.
     """
     from cryptography import exceptions, x509
     from cryptography.hazmat.primitives import serialization
@@ -350,7 +350,7 @@ async def read_logs(
     manager: str,
     tasks: Iterable[str],
 ) -> dict[str, list[str]]:
-    """Return the last lines of tasks by id. Tasks on unreachable nodes have none."""
+    """Return the last log lines of each task, by task ID. Unreachable nodes provide no logs."""
 
     async def read(task: str) -> tuple[str, list[str]]:
         output = await _read_log(hosts, manager, task, _LOG_LINES, "|| true")
@@ -362,7 +362,7 @@ async def read_logs(
 
 
 async def _search_site_logs(hosts: Hosts, manager: str) -> dict[str, list[str]]:
-    """Return the lines that may explain missing routes and certificates, by service."""
+    """Return the log lines that may explain missing routes and certificates, by service."""
 
     async def search(service: str) -> tuple[str, list[str]]:
         then = f"| grep {shlex.quote(_SITE_EVENTS[service])} | tail -n {_FOUND_LINES}"
@@ -379,9 +379,9 @@ async def _read_log(
     lines: int,
     then: str,
 ) -> str:
-    """Return the end of the log of a task or service, or nothing if it cannot be read.
+    """Return the tail of a task's or service's log, or an empty string if it cannot be read.
 
-    `then` continues the shell's command.
+    `then` is appended to the shell command, for example to pipe the log through grep.
     """
     command = f"timeout 10 docker service logs --raw --tail {lines} {shlex.quote(name)}"
     with contextlib.suppress(kit.ResourceError):
@@ -394,7 +394,7 @@ async def _read_volumes(
     inspected: Sequence[Host],
     swarm: Swarm,
 ) -> dict[str, list[Plain]]:
-    """Return the volumes of the local driver, by the hosts whose tasks mount any."""
+    """Return the `local` driver's volumes for each reachable host whose tasks mount a volume."""
     mounting = set()
     for name in swarm.specs:
         mounting |= {host for host, _ in swarm.list_volume_mounts(name)}
@@ -415,7 +415,7 @@ async def _list_refused_logins(
     manager: str,
     logins: Iterable[Mapping[str, str]],
 ) -> dict[str, str]:
-    """Try registry logins on a manager, and return the refusals by server."""
+    """Test registry credentials from a manager, and return the login errors by registry server."""
     refusals: dict[str, str] = {}
     for login in logins:
         try:
@@ -435,10 +435,10 @@ async def probe_ssh(
     seconds: float = CONNECT_SECONDS,
     attempts: int = _ATTEMPTS,
 ) -> str:
-    """Return why an SSH server does not answer, or an empty string if it does.
+    """Return why an SSH server does not respond, or an empty string if it responds.
 
-    A machine that refuses a connection may still boot, as a new jump host does when
-    `up` ends. So ask every second.
+    Retry every second, because a VM that refuses connections may still be booting. A new jump host
+    is still booting when `up` ends.
     """
     error = ""
     for attempt in range(attempts):
@@ -453,10 +453,10 @@ async def probe_ssh(
 
 
 async def _read_greeting(address: str, port: int) -> str:
-    """Return why the server sends no greeting, or an empty string if it does.
+    """Return why the server does not send an SSH banner, or an empty string if it does.
 
-    An accepted connection proves little: a load balancer or proxy accepts it on behalf
-    of a server that is gone.
+    A successful TCP connection is not enough: a load balancer or proxy accepts connections even
+    when the server behind it is gone.
     """
     try:
         reader, writer = await asyncio.open_connection(address, port)
@@ -474,7 +474,10 @@ async def find_connection_error(
     access: ssh.SshAccess[str],
     names: Sequence[str],
 ) -> str:
-    """Return why the connection fails; empty if the jump host or any host answers."""
+    """Return why the cluster is unreachable over SSH, or an empty string if it is reachable.
+
+    If there is a jump host, only it is probed. Otherwise one responding host is enough.
+    """
     if access.jump_host is not None:
         port = access.jump_port or ssh.PORT
         error = await probe_ssh(access.jump_host, port)

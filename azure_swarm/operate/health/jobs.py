@@ -1,7 +1,7 @@
-"""The last and the next run of scheduled jobs, and what is wrong with them. Pure.
+"""Determines the last and next run of scheduled jobs and reports problems, without I/O.
 
-Only tasks tell of a run: the engine's `LastExecution` is the time of the job's last
-write, which may be its creation or an `up`.
+Runs are derived from tasks only. Docker's `LastExecution` is the time at which the job's spec was
+last written, which may have been its creation or an `up` rather than a run.
 """
 
 import dataclasses
@@ -13,7 +13,7 @@ from azure_swarm.engine_api import automation, cron, judgement
 from azure_swarm.operate.health.observations import Observation, Plain, Swarm
 from azure_swarm.operate.messages import Finding
 
-# The managers look once a minute, and may have to boot and elect a leader first.
+# The managers check schedules once a minute, and may have to boot and elect a leader first.
 _PATIENCE = datetime.timedelta(minutes=5)
 _read_time = datetime.datetime.fromisoformat
 _DAYS = {-1: "yesterday", 0: "today", 1: "tomorrow"}
@@ -21,7 +21,7 @@ _READ_LOG = "sudo journalctl --unit swarm-automation --lines 20 --no-pager"
 
 
 class Result(enum.Enum):
-    """What has become of a run."""
+    """The status of one run of a scheduled job."""
 
     WAITING = "waiting for a host"
     RUNNING = "running"
@@ -31,7 +31,7 @@ class Result(enum.Enum):
 
 @dataclasses.dataclass(frozen=True)
 class Run:
-    """One run of a job. If it has failed, `failure` is the task that tells why."""
+    """One run of a scheduled job. If the run failed, `failure` is a task that did not complete."""
 
     result: Result
     started: datetime.datetime
@@ -41,7 +41,7 @@ class Run:
 
 @dataclasses.dataclass(frozen=True)
 class Job:
-    """A scheduled job at the time `now`."""
+    """A snapshot of a scheduled job and its last run, taken at the time `now`."""
 
     name: str
     schedule: cron.Schedule
@@ -50,7 +50,7 @@ class Job:
     now: datetime.datetime
 
     def describe(self, time: datetime.datetime) -> str:
-        """Return a time by the clock of the schedule, such as `03:00 today`."""
+        """Format a time in the schedule's time zone, such as `03:00 today`."""
         clock = time.astimezone(self.schedule.zone)
         today = self.now.astimezone(self.schedule.zone).date()
         days = (clock.date() - today).days
@@ -58,9 +58,9 @@ class Job:
         return f"{clock:%H:%M} {day}"
 
     def find_overdue(self) -> datetime.datetime | None:
-        """Return the time at which a run should have begun, if that is long past."""
+        """Return the scheduled start of a run that is over five minutes late, or None."""
         since = self.written
-        # The managers start no run while another one goes on.
+        # The managers do not start a run while the previous run is in progress.
         if self.last_run and self.last_run.ended:
             since = max(since, self.last_run.ended)
         due = self.schedule.find_next(since)
@@ -68,7 +68,7 @@ class Job:
 
 
 def list_jobs(swarm: Swarm) -> list[Job]:
-    """List the scheduled jobs by name."""
+    """List the scheduled jobs, sorted by name."""
     now = datetime.datetime.fromtimestamp(swarm.read_at, datetime.UTC)
     jobs = []
     for service in swarm.services:
@@ -81,8 +81,8 @@ def list_jobs(swarm: Swarm) -> list[Job]:
 
 
 def _find_last_run(tasks: Sequence[Plain], nodes: Sequence[Plain]) -> Run | None:
-    """Return the newest run among the tasks of a job."""
-    # A write ends a run, and swarm then removes its tasks.
+    """Derive a job's most recent run from its tasks, or return None if there is no run."""
+    # Updating the job's spec ends the current run, and swarm then removes that run's tasks.
     tasks = [task for task in tasks if task["DesiredState"] != "remove"]
     if not tasks:
         return None
@@ -129,7 +129,7 @@ def examine(observation: Observation, swarm: Swarm) -> list[Finding]:
             findings.append(Finding(what, why, logs, tuple(lines)))
 
         due = job.find_overdue()
-        # check_pending_tasks reports a run that waits.
+        # check_pending_tasks reports a run that is waiting for a host.
         if not due or (run and run.result is Result.WAITING):
             continue
         what = f"The run of job {job.name} at {job.describe(due)} ({zone}) is overdue."

@@ -1,4 +1,4 @@
-"""The newest backup, for `status` and `doctor`."""
+"""Looks up the data disk's most recent backup, for `status` and `doctor`."""
 
 import datetime
 
@@ -12,9 +12,9 @@ from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 
 
 def find(desired: state.DesiredSwarm, cloud: clouds.Cloud) -> LastBackup | None:
-    """Return the newest backup that would outlive the environment.
+    """Return the most recent backup that would survive the deletion of the environment.
 
-    Return None if there is no disk.
+    Return None if the stack has no data disk.
     """
     if desired.disk is None:
         return None

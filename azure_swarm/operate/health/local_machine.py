@@ -1,6 +1,6 @@
-"""Checks whether this machine can run the sandbox.
+"""Checks whether the local machine can run the sandbox.
 
-`read` collects its properties, and `examine` judges them.
+`read` collects the machine's properties, and `examine` evaluates them.
 """
 
 import contextlib
@@ -31,15 +31,15 @@ _WEB_PORTS = (80, 443)
 _SANDBOX_BRIDGES = "az*"
 # The state of a listening socket in /proc/net/tcp.
 _LISTENING = "0A"
-# Not every user has root's programs on PATH.
+# The sbin directories are not on every user's PATH.
 _PATH = f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin"
 
 
 @dataclasses.dataclass(frozen=True)
 class Condition:
-    """One property of the machine.
+    """The result of one check of the local machine.
 
-    A `command` means that it is a problem, which the command fixes.
+    If the check found a problem, `command` is the command that fixes it. Otherwise it is empty.
     """
 
     name: str
@@ -49,11 +49,11 @@ class Condition:
 
 @dataclasses.dataclass(frozen=True)
 class Machine:
-    """The properties of this machine.
+    """The properties of the local machine that matter for running the sandbox.
 
-    `engine` and `networks` are Docker's answers to GET /info and GET /networks, and
-    `refusal` is its error. `dropping` lists the firewall's chains that drop incoming
-    traffic, by family, table and name; None if the user is not root.
+    `engine` and `networks` are Docker's responses to GET /info and GET /networks. `refusal` is the
+    error if those requests failed. `dropping` lists the firewall chains that drop incoming traffic,
+    each as "family table name". It is None if the user is not root.
     """
 
     user: str
@@ -105,7 +105,7 @@ def _check_networks(machine: Machine) -> tuple[str, ...]:
 
     overlapping = []
     for network in machine.networks:
-        # Sandboxes choose their own ranges, and one of them may be this one.
+        # Skip sandbox networks: they choose their own IP ranges, and may belong to this sandbox.
         if home.LABEL in (network.get("Labels") or {}):
             continue
         for config in (network.get("IPAM") or {}).get("Config") or []:
@@ -129,7 +129,7 @@ def _check_firewall(machine: Machine) -> tuple[str, ...]:
         return ("allows incoming traffic",)
 
     for chain in machine.dropping:
-        # The sandbox lets its nodes in with iptables, which affects no other table.
+        # The sandbox allows its nodes' traffic with iptables, which does not affect other tables.
         if chain != "ip filter INPUT":
             found = (
                 f"{chain} drops incoming traffic, so nodes cannot reach the registry"
@@ -190,7 +190,7 @@ CONDITIONS: Mapping[str, Callable[[Machine], tuple[str, ...]]] = {
 
 
 def examine(machine: Machine) -> list[Condition]:
-    """Return the conditions that are known."""
+    """Run all checks of the local machine, omitting checks whose result is unknown."""
     conditions = []
     for name, check in CONDITIONS.items():
         if result := check(machine):
@@ -199,7 +199,7 @@ def examine(machine: Machine) -> list[Condition]:
 
 
 def make_text(conditions: Sequence[Condition]) -> str:
-    """Return the table that `doctor` begins with."""
+    """Format the local machine's check results as the first table of `doctor`."""
     rows = []
     for condition in conditions:
         rows.append((condition.name, condition.found))
@@ -209,7 +209,7 @@ def make_text(conditions: Sequence[Condition]) -> str:
 
 
 def read(stack: Stack) -> Machine:
-    """Collect what this user may see of this machine."""
+    """Collect the local machine's properties, as far as the current user's permissions allow."""
     refusal = None
     engine = {}
     networks = []
@@ -223,20 +223,20 @@ def read(stack: Stack) -> Machine:
         address_space = stack.settings["addressSpace"]
         subnet = ipaddress.IPv4Network(validators.find_host_subnet(address_space))
     except (ValueError, operate.ToolError):
-        # An `up` reports broken settings.
+        # Reporting invalid settings is left to `up`.
         subnet = None
 
     proxies = set()
     for kind, url in urllib.request.getproxies().items():
         if kind != "no":
             parts = urllib.parse.urlsplit(url if "://" in url else f"//{url}")
-            # Leave out the account that the URL may contain.
+            # Omit any credentials in the URL.
             proxies.add(parts.netloc.rpartition("@")[2])
 
     try:
         user = pwd.getpwuid(os.getuid()).pw_name
     except KeyError:
-        # In a container of CI, the user may have only a number.
+        # In a CI container, the user ID may have no passwd entry.
         user = str(os.getuid())
 
     modules = pathlib.Path("/lib/modules", os.uname().release)
@@ -250,7 +250,7 @@ def read(stack: Stack) -> Machine:
         ipvs = ""
 
     kernel_options = b""
-    # Not every kernel shows them.
+    # Not every kernel exposes its build configuration.
     with contextlib.suppress(OSError):
         kernel_options = gzip.decompress(pathlib.Path("/proc/config.gz").read_bytes())
 
@@ -308,13 +308,13 @@ def _list_dropping_chains() -> Iterator[str]:
         if chain.get("hook") == "input" and chain.get("policy") == "drop":
             place = [chain["family"], chain["table"], chain["name"]]
             rules = _run("nft", "list", "chain", *place)
-            # A chain with the rule that `_check_firewall` suggests lets the nodes in.
+            # Skip chains that already have the accept rule that `_check_firewall` suggests.
             if f'"{_SANDBOX_BRIDGES}" accept' not in rules:
                 yield " ".join(place)
 
 
 def _run(program: str, *arguments: str) -> str:
-    """Return the output of one of root's programs; empty if it is missing."""
+    """Run a program from PATH or sbin and return its output; empty if it is not installed."""
     path = shutil.which(program, path=_PATH)
     if not path:
         return ""

@@ -1,4 +1,4 @@
-"""What `doctor` advises when a swarm has no majority of managers. Pure."""
+"""Builds `doctor`'s recovery advice for a swarm that has lost its manager quorum, without I/O."""
 
 from collections.abc import Sequence
 
@@ -21,9 +21,10 @@ def explain_lost_quorum(
     alive: Sequence[Host],
     expired: Sequence[Host],
 ) -> messages.Finding:
-    """Return how a swarm continues without a majority.
+    """Return a finding that explains how to recover a swarm that has lost its quorum.
 
-    `alive` are the managers that still run, `expired` those with expired certificates.
+    `alive` lists the managers that are still running. `expired` lists the managers whose
+    certificates have expired.
     """
     commands = observation.commands
     managers = observation.desired.managers

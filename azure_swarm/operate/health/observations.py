@@ -1,8 +1,7 @@
-"""What `status` and `doctor` observe: hosts, swarm and endpoints. Pure.
+"""Data classes for the observed state of hosts, swarm and endpoints in `status` and `doctor`.
 
-`list_drift` compares the swarm with Pulumi's state.
-
-Docker's objects keep the form of the Engine API (https://docs.docker.com/engine/api/v1.41/).
+This module does no I/O. `list_drift` compares the live swarm with Pulumi's state. Docker objects
+keep their Engine API format (https://docs.docker.com/engine/api/v1.41/).
 """
 
 import collections
@@ -34,22 +33,25 @@ NOTHING = "nothing"
 # A slot with this many failures is in a restart loop, unless its newest task is stable.
 _LOOP_FAILURES = 3
 _STABLE_SECONDS = 300.0
-# Tasks that end with 0 less often do so on purpose, such as with a restart delay of an hour.
+# An exit with code 0 counts towards a restart loop only if it is this recent. Less frequent exits
+# are intentional, for example with a restart delay of an hour.
 _LOOP_SECONDS = 120.0
 DIGEST_LENGTH = len("sha256:") + 12
 DISK_LIMIT = 0.85
-"""The share from which a disk counts as nearly full."""
+"""The used fraction above which a disk is reported as nearly full."""
 
 
 @dataclasses.dataclass(frozen=True)
 class HostReport:
-    """What a host reports about itself. Times are seconds since 1970.
+    """The health data collected from one host. Points in time are Unix timestamps.
 
-    `clock_offset` is how far its clock is ahead of this machine's. `leaving_since` is 0
-    unless the host is leaving. `restart` is "pending", "interrupted" or empty. `ports`
-    maps published ports to readiness answers, `disks` paths to the used share, and
-    `expiries` certificates to their end. `inactive` lists the units of the automation
-    that do not run.
+    `clock_offset` is how many seconds the host's clock is ahead of the local clock. `leaving_since`
+    is 0 unless the host is being taken out of service. `restart` is "pending", "interrupted" or
+    empty. `inactive` lists the systemd units for scheduled jobs and autoscaling that are not
+    running.
+
+    `ports` maps published ports to readiness responses, `disks` maps paths to the used fraction,
+    and `expiries` maps certificates to their expiry times.
     """
 
     clock_offset: float = 0
@@ -64,9 +66,9 @@ class HostReport:
 
 @dataclasses.dataclass(frozen=True)
 class Host:
-    """A host, with its engine's answer to `GET /info` or the error in its place.
+    """A host, with its Docker engine's response to `GET /info` or the error from that request.
 
-    It has a `report` only if one was requested.
+    `report` is set only if a health report was requested.
     """
 
     name: str
@@ -76,14 +78,15 @@ class Host:
 
     @property
     def membership(self) -> Plain:
-        """Return what the engine says about its swarm."""
+        """Return the swarm membership section of the Docker engine's system information."""
         return self.info.get("Swarm") or {}
 
 
 @dataclasses.dataclass(frozen=True)
 class Quorum:
-    """The managers as they list themselves; `leader` is empty while there is none.
+    """The manager counts and the leader, as the swarm itself reports them.
 
+    `leader` is empty while there is no leader.
     https://docs.docker.com/engine/swarm/admin_guide/#maintain-the-quorum-of-managers
     """
 
@@ -93,7 +96,7 @@ class Quorum:
 
     @property
     def spare(self) -> int:
-        """Return how many more managers may be lost; negative without a quorum."""
+        """Return how many more manager failures the quorum tolerates; negative if it is lost."""
         return self.reachable - (self.managers // 2 + 1)
 
     def __str__(self) -> str:
@@ -105,14 +108,14 @@ class Quorum:
 
 @dataclasses.dataclass(frozen=True)
 class Swarm:
-    """The swarm as one of its managers describes it."""
+    """A snapshot of the swarm's nodes, services and tasks, read from one manager."""
 
     manager: str
     nodes: Sequence[Plain] = ()
     services: Sequence[Plain] = ()
     tasks: Sequence[Plain] = ()
     read_at: float = 0
-    """When it did, in seconds since 1970."""
+    """When the snapshot was read, as a Unix timestamp."""
 
     def name_node(self, node_id: str) -> str:
         """Return a node's host name, or its id if the name is unknown."""
@@ -140,7 +143,7 @@ class Swarm:
     def list_running(self, name: str) -> list[Plain]:
         """List the running tasks of a service.
 
-        Swarm itself goes on counting those of a node that is down.
+        Tasks on a node that is down are excluded, although swarm still counts them as running.
         """
         alive = judgement.list_alive(self.list_tasks(name), self.nodes)
         return judgement.list_in(alive, "running")
@@ -154,7 +157,10 @@ class Swarm:
         ]
 
     def judge(self, service: Plain) -> judgement.Judgement:
-        """Judge a service as an `up` does; it has failed if a slot stays empty."""
+        """Evaluate a service's rollout status in the same way as `up`.
+
+        The service also counts as failed if swarm does not replace a task that has ended.
+        """
         tasks = self.list_tasks(service["Spec"]["Name"])
         result = judgement.judge(service, tasks, self.nodes)
         if self.list_unreplaced(service):
@@ -162,23 +168,23 @@ class Swarm:
         return result
 
     def list_unreplaced(self, service: Plain) -> list[Plain]:
-        """List the last tasks of the slots that swarm leaves empty."""
+        """List the last task of each replica slot in which swarm will not start a replacement."""
         tasks = self.list_tasks(service["Spec"]["Name"])
         return revival.list_unreplaced(service, tasks[::-1], self.nodes)
 
     @property
     def quorum(self) -> Quorum:
-        """Return the quorum of the managers that take part in the consensus."""
+        """Return the quorum status of the managers that are members of the Raft cluster."""
         managers = quorum.list_managers([read_node(node) for node in self.nodes])
         leaders = (self.name_node(node.node_id) for node in managers if node.leader)
         reachable = sum(node.reachable for node in managers)
         return Quorum(len(managers), reachable, next(leaders, ""))
 
     def list_restart_loops(self, now: float) -> dict[str, list[Plain]]:
-        """List the ended tasks of each restart loop by its slot, the latest first."""
+        """Map each replica slot that is in a restart loop to its ended tasks, newest first."""
         loops = {}
         for name, spec in self.specs.items():
-            # Its tasks are separate runs.
+            # A scheduled job's tasks are separate runs, not restarts.
             if automation.find_schedule(spec):
                 continue
             slots: dict[str, list[Plain]] = collections.defaultdict(list)
@@ -197,14 +203,14 @@ class Swarm:
 
 
 def _list_loop(spec: Plain, tasks: Sequence[Plain], now: float) -> list[Plain]:
-    """List the tasks of a slot that have ended too early; none if that is no loop."""
+    """List a replica slot's prematurely ended tasks; empty unless they form a restart loop."""
     ended = []
     for task in tasks:
         state = task["Status"]["State"]
         if state in judgement.FAILED_STATES:
             ended.append(task)
         elif state == "complete" and Service(spec).may_end:
-            # What has failed before a success is over.
+            # Failures before a successful run no longer count.
             break
         elif state == "complete" and _get_age(task, now) < _LOOP_SECONDS:
             ended.append(task)
@@ -227,7 +233,11 @@ def _get_age(task: Plain, now: float) -> float:
 
 
 def _is_stable(newest: Plain, ended: Sequence[Plain], now: float) -> bool:
-    """True if a slot's newest task has run for a while, or its spec has not failed."""
+    """True if a replica slot has recovered from a restart loop.
+
+    Its newest task must be running, either for over five minutes or with a spec that differs from
+    those of all `ended` tasks.
+    """
     if newest["Status"]["State"] != "running":
         return False
     if _get_age(newest, now) > _STABLE_SECONDS:
@@ -237,10 +247,10 @@ def _is_stable(newest: Plain, ended: Sequence[Plain], now: float) -> bool:
 
 @dataclasses.dataclass(frozen=True)
 class LastBackup:
-    """The newest backup of the volumes, or why Azure does not say.
+    """The data disk's most recent backup, or the error from looking it up in Azure.
 
-    Without a backup, `age` is that of the disk. `idle` is how long the schedule has
-    taken none.
+    If there is no backup, `age` is the age of the disk. `idle` is how long the backup schedule has
+    gone without taking a backup.
     """
 
     name: str = ""
@@ -269,37 +279,37 @@ class Observation:
     desired: state.DesiredSwarm
     hosts: Sequence[Host] = ()
     swarm: Swarm | None = None
-    """None if no manager answers; `swarm_error` is then the reason."""
+    """The live swarm, or None if no manager responds. `swarm_error` then gives the reason."""
     swarm_error: str = ""
     urls: Mapping[str, str] = dataclasses.field(default_factory=dict)
     answers: Mapping[str, endpoints.Answer] = dataclasses.field(default_factory=dict)
     sites: site_probes.Survey | None = None
     logs: Mapping[str, Sequence[str]] = dataclasses.field(default_factory=dict)
-    """The last lines of tasks by id, and of the services behind the sites by name."""
+    """Recent log lines, keyed by task ID or by the name of the proxy or certificate service."""
     volumes: Mapping[str, Sequence[Plain]] = dataclasses.field(default_factory=dict)
-    """The volumes of the local driver, by the hosts whose tasks mount any."""
+    """The volumes of Docker's `local` driver, for each host whose tasks mount a volume."""
     refused_logins: Mapping[str, str] = dataclasses.field(default_factory=dict)
-    """The answers of the registries that refuse a login, by server."""
+    """The error messages of registries that reject the pull credentials, by registry server."""
     jump_host: str = ""
     """The jump host's address."""
     jump_failure: str = ""
-    """Why the jump host's installation failed."""
+    """The error from the jump host's cloud-init setup, if it failed."""
     lost_nodes: Sequence[str] = ()
-    """The nodes that are in the outputs but not in the state."""
+    """The nodes that are listed in the stack's outputs but missing from Pulumi's state."""
     autolock: bool = False
-    """Whether managers need a key."""
+    """Whether managers need the unlock key after a restart."""
     stopped: Sequence[str] = ()
     """The machines that are stopped."""
     compose_files: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The compose files, by application."""
     resources: Sequence[arm.Resource] = ()
-    """The resources in the state."""
+    """The resources in Pulumi's state."""
     last_backup: LastBackup | None = None
     now: float = 0
 
     @property
     def paused(self) -> list[str]:
-        """List the services that wait for the disk with the volumes."""
+        """List the services that are paused while they wait for the data disk."""
         if not self.swarm:
             return []
         return [name for name, spec in self.swarm.specs.items() if disk.is_paused(spec)]
@@ -316,15 +326,15 @@ class Observation:
 
     @property
     def expired(self) -> list[str]:
-        """List the hosts whose certificates expired while they were stopped.
+        """List the hosts whose swarm certificates expired while the hosts were stopped.
 
-        They cannot return to the swarm.
+        These hosts cannot rejoin the swarm by themselves.
         """
         return [host.name for host in self.hosts if has_expired(host.membership)]
 
     @property
     def reports(self) -> dict[str, HostReport]:
-        """Return the reports of hosts by name."""
+        """Return the available health reports, by host name."""
         return {
             host.name: host.report for host in self.hosts if host.report is not None
         }
@@ -341,7 +351,7 @@ class Observation:
 
 @dataclasses.dataclass(frozen=True)
 class Drift:
-    """A difference between the state (`recorded`) and the swarm (`found`)."""
+    """A difference between Pulumi's state (`recorded`) and the live swarm (`found`)."""
 
     what: str
     recorded: str
@@ -352,7 +362,7 @@ class Drift:
 
 
 def list_drift(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
-    """List the differences between the state and the swarm, nodes first."""
+    """List the differences between Pulumi's state and the live swarm: nodes, then services."""
     return [*_compare_nodes(desired, swarm), *_compare_services(desired, swarm)]
 
 
@@ -360,7 +370,7 @@ def _compare_nodes(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
     nodes = {}
     for node in swarm.nodes:
         hostname = swarm.name_node(node["ID"])
-        # The state may know the host by a name with a domain.
+        # Pulumi's state may record the host under its fully qualified name.
         known = (host for host in desired.nodes if host_names.matches(hostname, host))
         nodes[next(known, hostname)] = node
 
@@ -396,7 +406,7 @@ def _compare_nodes(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
 
 
 def _show_labels(labels: Any) -> str:
-    """Return the labels as text, except the one that marks the host with the disk."""
+    """Format node labels as text, omitting the label that marks the data disk's host."""
     pairs = sorted(disk.drop_label(labels).items())
     return ", ".join(f"{key}={value}" for key, value in pairs) or "none"
 
@@ -423,7 +433,8 @@ def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
         before = comparison.read_given(spec)
         after = comparison.read_given(live)
         external = any(".Networks[net:" in path for path in before)
-        # A scheduler, such as swarm-cronjob, starts such a service by scaling it.
+        # A scheduler such as swarm-cronjob starts a zero-replica service by scaling it up, so a
+        # changed replica count is not drift.
         counts = [count for path, count in before.items() if path.startswith("Mode.")]
         is_scheduled = Service(spec).may_end and 0 in counts
         for path in sorted(before.keys() | after.keys()):

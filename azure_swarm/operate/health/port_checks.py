@@ -1,4 +1,4 @@
-"""The checks of `doctor` on published ports and their addresses. Pure."""
+"""The `doctor` checks for published ports and their URLs. They do no I/O."""
 
 from azure_swarm.engine_api import Service, Task, views
 from azure_swarm.operate.health import site_probes, swarm_checks
@@ -6,7 +6,7 @@ from azure_swarm.operate.health.observations import Observation, Plain, Swarm
 from azure_swarm.operate.messages import Finding
 
 _Cause = tuple[str, str]
-"""Why nobody serves a port, and the command that helps."""
+"""The reason why no host serves a port, and a suggested command."""
 
 
 def check_ports(observation: Observation) -> list[Finding]:
@@ -19,12 +19,12 @@ def check_ports(observation: Observation) -> list[Finding]:
     findings = []
     for port, names in sorted(publishers.items()):
         protocol, number = port
-        # Several services may publish a port, each on other hosts.
+        # Several services may publish the same port on different hosts.
         causes = [_find_cause(observation, name, port) for name in names]
         cause = causes[0] if all(causes) else None
 
         if protocol != "tcp":
-            # Hosts cannot probe such a port, so only the tasks tell.
+            # Hosts can only probe TCP ports, so rely on the state of the tasks.
             is_forwarded = f"{names[0]}:{number}/{protocol}" in observation.urls
             if cause and is_forwarded:
                 findings.append(
@@ -44,7 +44,7 @@ def check_ports(observation: Observation) -> list[Finding]:
 
 
 def _find_cause(observation: Observation, name: str, port: views.Port) -> _Cause | None:
-    """Return what keeps the requests for a port from the tasks of a service."""
+    """Return why requests to a port cannot reach a service's tasks; None if no cause is found."""
     swarm = observation.swarm
     commands = observation.commands
     if swarm is None:
@@ -88,7 +88,7 @@ def _find_cause(observation: Observation, name: str, port: views.Port) -> _Cause
 
 
 def _is_unhealthy(swarm: Swarm, name: str) -> bool:
-    """True if a task waits for its health check, or the last one has failed it."""
+    """True if a task has yet to pass its health check, or the latest task error is "unhealthy"."""
     statuses = [task["Status"] for task in swarm.list_tasks(name)]
     if any(status["State"] == "starting" for status in statuses):
         return True
@@ -106,7 +106,7 @@ def _explain_answers(
     name: str,
     answers: dict[str, str],
 ) -> _Cause:
-    """Return what the hosts say about a port whose tasks look right."""
+    """Explain an unserved port from the hosts' readiness responses when its tasks look healthy."""
     quoted = "; ".join(f"{host}: {answer}" for host, answer in answers.items())
     why = f"The hosts' readiness answers: {quoted}."
     if observation.swarm is None or "not ready" not in answers.values():
@@ -124,7 +124,7 @@ def _explain_answers(
 
 
 def check_answers(observation: Observation) -> list[Finding]:
-    """Find addresses that do not answer."""
+    """Report the URLs of published ports whose probe failed."""
     return [
         Finding(
             f"{observation.urls[name]} ({name}) does not answer: {answer.text}.",

@@ -1,4 +1,4 @@
-"""Says how many workers a service needs that has grown beyond the hosts. Pure."""
+"""Computes the workers needed by a service that has scaled beyond the hosts' capacity (no I/O)."""
 
 import math
 
@@ -8,16 +8,16 @@ from azure_swarm.operate.messages import Finding
 
 
 def find_shortage(observation: Observation, swarm: Swarm, name: str) -> Finding | None:
-    """Return the workers to add for the waiting tasks of a service with a range.
+    """Return a finding that recommends a worker count for a service's pending tasks.
 
-    Return None if more workers are not known to help.
+    Return None if the service has no replica range, or if more workers are not known to help.
     """
     spec = swarm.specs[name]
     wanted = automation.find_replicas(spec)
     if wanted is None or not automation.find_range(spec):
         return None
 
-    # A worker that is down or drained is the cause, and the first thing to mend.
+    # If a worker is down or drained, that is the cause and should be fixed first.
     workers = [node for node in swarm.nodes if node["Spec"]["Role"] == "worker"]
     if not workers or not all(map(constraints.takes_tasks, workers)):
         return None

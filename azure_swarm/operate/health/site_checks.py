@@ -1,4 +1,4 @@
-"""What a survey of the sites means for `up`, `status` and `doctor`. Pure."""
+"""Interprets the results of site probes for `up`, `status` and `doctor`, without I/O."""
 
 import contextlib
 import json
@@ -22,9 +22,10 @@ _RATE_LIMITED = "urn:ietf:params:acme:error:rateLimited"
 
 
 def list_missing(survey: Survey) -> list[str]:
-    """List what the sites still need, in words. An `up` waits for it.
+    """Describe the routes, certificates and responses that `up` must still wait for.
 
-    A name that DNS does not lead here needs nothing: no waiting would help it.
+    Hostnames whose DNS records do not point to the load balancer are skipped, because waiting would
+    not help them.
     """
     missing = []
     if survey.error:
@@ -44,26 +45,26 @@ def list_missing(survey: Survey) -> list[str]:
 
 
 def _has_routes(survey: Survey) -> bool:
-    """True if each proxy that has answered has the wanted routes."""
+    """True if every proxy that responded has loaded the expected version of the routes."""
     if survey.wanted_routes:
         return survey.routes <= {survey.wanted_routes}
     return "" not in survey.routes
 
 
 def _leads_here(survey: Survey, name: str) -> bool:
-    """True if DNS has no other address for a name than ours, or was not asked."""
+    """True if a hostname resolves only to the load balancer's IP address, or was not looked up."""
     ours = [survey.plan.address]
     return list(survey.addresses.get(name, ours)) == ours
 
 
 def _is_certified(survey: Survey, name: str) -> bool:
-    """True if a name has a certificate that has not expired, whoever has issued it."""
+    """True if a hostname has an unexpired certificate, whether or not its CA is trusted."""
     certificate = survey.certificates.get(name)
     return certificate is not None and certificate.end > survey.now
 
 
 def list_rows(survey: Survey) -> list[dict[str, Any]]:
-    """List the sites for `status --json` and the page."""
+    """Return one status row per site, for `status --json` and the dashboard."""
     rows = []
     for site in survey.plan.sites:
         certificate = survey.certificates.get(site.name) if site.is_https else None
@@ -109,7 +110,7 @@ def _describe_time(seconds: float) -> str:
 
 
 def make_text(survey: Survey) -> str:
-    """Return the table of the sites, and how to reach those that DNS does not lead to."""
+    """Format the table of sites, with instructions for hostnames that do not point to the stack."""
     cells = [
         [row["url"], row["service"], row["answer"], row["certificate"] or "-"]
         for row in list_rows(survey)
@@ -140,7 +141,7 @@ def make_text(survey: Survey) -> str:
 
 
 def _make_curl_command(survey: Survey, site: Site) -> str:
-    # A proxy in the environment would look the name up itself.
+    # An HTTP proxy from the environment variables would resolve the hostname itself.
     words = ["curl", "--noproxy", "*"]
     if site.needs_certificate:
         words += ["--cacert", str(survey.authority)]
@@ -152,7 +153,10 @@ def _make_curl_command(survey: Survey, site: Site) -> str:
 
 
 def needs_logs(survey: Survey) -> bool:
-    """True if a finding may quote a log. The page asks often, and logs are slow to read."""
+    """True if the sites have a problem that the proxy or certificate logs may explain.
+
+    Logs are skipped otherwise, because they are slow to read and the dashboard polls often.
+    """
     if survey.error or not _has_routes(survey):
         return True
     return any(
@@ -163,7 +167,7 @@ def needs_logs(survey: Survey) -> bool:
 
 
 def check_routes(observation: Observation) -> list[Finding]:
-    """Find proxies that do not answer, or have other routes than the wanted ones."""
+    """Report reverse proxies that do not respond or have not loaded the expected routes."""
     survey = observation.sites
     commands = observation.commands
     if survey is None:
@@ -192,9 +196,10 @@ def check_routes(observation: Observation) -> list[Finding]:
 
 
 def check_names(observation: Observation) -> list[Finding]:
-    """Find names that DNS leads elsewhere, and certificates that are missing or overdue.
+    """Report wrong DNS records, and certificates that are missing, expired or overdue for renewal.
 
-    A name with a good certificate may lead elsewhere: to a CDN in front of the proxies.
+    A hostname with a valid certificate is allowed to resolve to another IP address, because a CDN
+    may be in front of the proxies.
     """
     survey = observation.sites
     if survey is None:
@@ -245,7 +250,7 @@ def check_names(observation: Observation) -> list[Finding]:
 
 
 def _find_certificate_trouble(survey: Survey, name: str) -> str:
-    """Return what is wrong with a name's certificate; empty if nothing is known to be."""
+    """Describe the problem with a hostname's certificate; empty if there is no known problem."""
     if name not in survey.certificates:
         return ""
     certificate = survey.certificates[name]
@@ -264,7 +269,7 @@ def _find_certificate_trouble(survey: Survey, name: str) -> str:
 
 
 def check_sites(observation: Observation) -> list[Finding]:
-    """Find sites that do not answer although the proxies do."""
+    """Report sites whose probe fails although the reverse proxies respond."""
     survey = observation.sites
     if survey is None or survey.error:
         return []
@@ -294,7 +299,7 @@ def check_sites(observation: Observation) -> list[Finding]:
 
 
 def _read_refusals(observation: Observation) -> dict[str, str]:
-    """Return Caddy's last error for each name that has got no certificate since."""
+    """Return Caddy's last certificate error for each hostname, unless a later attempt succeeded."""
     refusals = {}
     for entry in _read_entries(observation.logs.get(CERTIFICATES, ()), "ts"):
         name = str(entry.get("identifier", ""))
@@ -306,7 +311,7 @@ def _read_refusals(observation: Observation) -> dict[str, str]:
 
 
 def _read_entries(lines: Sequence[str], time_key: str) -> list[Plain]:
-    """Return the entries of a JSON log by time: Docker mixes those of several tasks."""
+    """Parse JSON log lines and sort them by time, because Docker interleaves the tasks' logs."""
     entries = []
     for line in lines:
         with contextlib.suppress(ValueError):

@@ -1,7 +1,7 @@
-"""Asks the proxies for their routes, certificates and sites, and DNS for the names.
+"""Probes the reverse proxies' routes, certificates and sites, and resolves the sites' hostnames.
 
-Every request goes to the load balancer's address, wherever DNS leads. All questions are
-asked at once, so a hundred names take about as long as one.
+Every request goes to the load balancer's IP address, regardless of the DNS records. Requests run
+concurrently, so a hundred hostnames take about as long as one.
 """
 
 import asyncio
@@ -25,7 +25,7 @@ from azure_swarm.sites import rules
 PROXY = f"{sites.APPLICATION}_proxy"
 CERTIFICATES = f"{sites.APPLICATION}_certificates"
 
-# The load balancer picks a proxy for each connection, so one answer says little.
+# The load balancer picks a proxy for each connection, so one response is not representative.
 _SAMPLES = 8
 # OpenSSL's X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT.
 _SELF_SIGNED = 18
@@ -34,7 +34,7 @@ _URL_CHARACTERS = ":/%@!$&'()*+,;="
 
 @dataclasses.dataclass(frozen=True)
 class Site:
-    """A name and path, and the service that answers there."""
+    """A site's URL (hostname and path), and the service that serves it."""
 
     url: str
     service: str
@@ -51,13 +51,13 @@ class Site:
 
     @property
     def needs_certificate(self) -> bool:
-        """True under TLS, except for an address or a name such as `localhost`."""
+        """True for an HTTPS site, unless its host is an IP address or a name like `localhost`."""
         return self.is_https and rules.can_certify(self.name)
 
 
 @dataclasses.dataclass(frozen=True)
 class Plan:
-    """The sites in a stack's outputs, and the URLs of the proxies' two ports."""
+    """The targets to probe: a stack's sites, and the HTTP and HTTPS URLs of its reverse proxies."""
 
     sites: Sequence[Site]
     http_url: str
@@ -65,13 +65,13 @@ class Plan:
 
     @property
     def address(self) -> str:
-        """The load balancer's address."""
+        """The load balancer's IP address."""
         return urllib.parse.urlsplit(self.http_url).hostname or ""
 
 
 @dataclasses.dataclass(frozen=True)
 class Certificate:
-    """A certificate that a proxy shows. Times are seconds since 1970."""
+    """A TLS certificate that a proxy presents. `start` and `end` are Unix timestamps."""
 
     issuer: str
     start: float
@@ -81,25 +81,28 @@ class Certificate:
 
 @dataclasses.dataclass(frozen=True)
 class Survey:
-    """What the proxies and DNS say about the sites."""
+    """The results of one round of site probes: DNS records, routes, certificates and responses."""
 
     plan: Plan
     wanted_routes: str = ""
-    """The version of the routes in the state; empty if it is unknown."""
+    """The expected version of the proxy routes, from Pulumi's state; empty if it is unknown."""
     authority: pathlib.Path | None = None
-    """In the sandbox, the file that verifies sites."""
+    """The CA file that verifies the sites' certificates. It is set only in the sandbox."""
     addresses: Mapping[str, Sequence[str]] = dataclasses.field(default_factory=dict)
-    """Where DNS leads, by name. In the sandbox, DNS is not asked."""
+    """The IP addresses that each hostname resolves to. Empty in the sandbox, which skips DNS."""
     routes: frozenset[str] = frozenset()
-    """The versions that proxies have named; an empty one if a proxy has no routes."""
+    """The route versions that the proxies reported. An empty string means a proxy has no routes."""
     error: str = ""
-    """Why no proxy has answered."""
+    """The connection error if no proxy responded; otherwise empty."""
     certificates: Mapping[str, Certificate | None] = dataclasses.field(
         default_factory=dict
     )
-    """By name; None if it has none yet. A name is missing if no proxy has answered."""
+    """Each hostname's certificate, or None if it has not been issued yet.
+
+    A hostname is omitted if no proxy responded for it.
+    """
     answers: Mapping[str, endpoints.Answer] = dataclasses.field(default_factory=dict)
-    """By the site's URL."""
+    """The probe result of each site, by URL."""
     now: float = 0
 
 
@@ -119,7 +122,7 @@ def find_plan(outputs: Mapping[str, Any]) -> Plan | None:
 
 
 def list_port_urls(outputs: Mapping[str, Any]) -> dict[str, str]:
-    """List the URLs of the published ports, except those that the sites stand for."""
+    """Return the URLs of the published ports, except the proxy ports that site probes cover."""
     urls = dict(outputs.get("ingress", {}))
     if find_plan(outputs):
         del urls[f"{PROXY}:80"]
@@ -128,7 +131,7 @@ def list_port_urls(outputs: Mapping[str, Any]) -> dict[str, str]:
 
 
 async def take_survey(stack: Stack, plan: Plan) -> Survey:
-    """Ask DNS and the proxies once."""
+    """Resolve the sites' hostnames (except in the sandbox) and probe the proxies once."""
     labels = Service(stack.public.swarm.services.get(CERTIFICATES)).labels
     wanted = labels.get(sites.VERSION_LABEL, "")
 
@@ -142,7 +145,7 @@ async def take_survey(stack: Stack, plan: Plan) -> Survey:
 
 
 async def ask_proxies(survey: Survey) -> Survey:
-    """Return a survey with what the proxies say now."""
+    """Probe the proxies, and return the survey with current routes, certificates and responses."""
     plan = survey.plan
     routes: set[str] = set()
     errors: list[str] = []
@@ -186,7 +189,7 @@ async def ask_proxies(survey: Survey) -> Survey:
     questions += map(visit, plan.sites)
     await asyncio.gather(*questions)
 
-    # A probe is content with a port that speaks no TLS.
+    # `endpoints.probe` accepts a port without TLS, but these sites must fail on a TLS error.
     for site in certified:
         if reason := tls_errors.get(site.name):
             answers[site.url] = endpoints.Answer(f"no answer: {reason}", False)
@@ -202,7 +205,7 @@ async def ask_proxies(survey: Survey) -> Survey:
 
 
 async def _resolve(name: str) -> list[str]:
-    """Return the addresses of a name, of IPv4 and IPv6; none if DNS does not answer."""
+    """Resolve a hostname to its IPv4 and IPv6 addresses; an empty list if the lookup fails."""
     try:
         async with asyncio.timeout(endpoints.TIMEOUT_SECONDS):
             found = await endpoints.run_in_thread(socket.getaddrinfo, name, None)
@@ -216,18 +219,19 @@ def _find_certificate(
     name: str,
     trusting: ssl.SSLContext,
 ) -> Certificate | None:
-    """Return the certificate that the proxy at a URL shows for a name.
+    """Return the TLS certificate that the proxy at a URL presents for a hostname.
 
-    Return None if it shows Traefik's default, which is signed by itself.
+    Return None for a self-signed certificate, which is Traefik's default.
     """
-    # Imported here because every command would wait for it.
+    # Imported here so that it does not slow the start of every command.
     from cryptography import x509
 
     is_trusted = True
     try:
         encoded = endpoints.read_certificate(url, name, trusting)
     except ssl.SSLCertVerificationError as error:
-        # The next connection may reach another proxy, which has the certificate.
+        # Do not reconnect for a self-signed certificate: the next connection may reach another
+        # proxy, whose valid certificate would then be reported as untrusted.
         if error.verify_code == _SELF_SIGNED:
             return None
         is_trusted = False

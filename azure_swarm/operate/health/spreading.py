@@ -1,6 +1,6 @@
-"""Finds workers that stay empty, and the service whose restart would use them. Pure.
+"""Finds idle workers, and a service whose restart would move tasks onto them, without I/O.
 
-Swarm moves no running task to a worker that is new, or that has come back.
+Swarm does not rebalance running tasks when a worker joins or recovers.
 """
 
 import collections
@@ -11,7 +11,7 @@ from azure_swarm.operate.health.observations import Plain, Swarm
 
 
 def make_hint(swarm: Swarm | None, commands: Hints) -> str:
-    """Return a sentence about empty workers; empty if no restart would help."""
+    """Suggest a service restart that would use idle workers; empty if no restart would help."""
     if swarm is None:
         return ""
 
@@ -48,7 +48,7 @@ def make_hint(swarm: Swarm | None, commands: Hints) -> str:
 
 
 def _may_move(spec: Plain) -> bool:
-    """True if new tasks on other hosts neither repeat work nor leave data behind."""
+    """True if a service's tasks can move to other hosts without rerunning a job or losing data."""
     if Service(spec).restart_condition == "none":
         return False
     return not homes.list_data(spec, homes.Kind.DISK, homes.Kind.HOST)

@@ -1,6 +1,6 @@
-"""The tables of `up` and `status`.
+"""Builds the tables that `up` and `status` print.
 
-They show the swarm if a manager answers, and otherwise the stack's outputs.
+The tables show the live swarm if a manager responds, and otherwise the stack's outputs.
 """
 
 import dataclasses
@@ -34,7 +34,7 @@ _MOST_NAMES = 5
 
 @dataclasses.dataclass(frozen=True)
 class Status:
-    """The stack's outputs in the order of the tables."""
+    """The stack's outputs, sorted for display in the status tables."""
 
     stack: str
     nodes: Sequence[Mapping[str, Any]]
@@ -43,13 +43,13 @@ class Status:
     registry: str
     sites: site_probes.Plan | None = None
     backup: str = ""
-    """The newest backup of the disk for volumes, in words."""
+    """A description of the data disk's most recent backup."""
     hint: str = ""
-    """What would use the hosts better."""
+    """A suggestion for spreading tasks more evenly across the hosts."""
 
 
 def make_status(stack: str, outputs: Mapping[str, Any]) -> Status:
-    """Return the status from `pulumi stack output --json`."""
+    """Build a `Status` from the result of `pulumi stack output --json`."""
     services = {}
     for application, images in sorted(outputs.get("stacks", {}).items()):
         for service, image in sorted(images.items()):
@@ -67,7 +67,7 @@ def make_status(stack: str, outputs: Mapping[str, Any]) -> Status:
 
 
 def make_changes(changes: Sequence[pulumi_cli.Change]) -> str:
-    """Return the table of what an `up` changed."""
+    """Format the resources that `up` changed as a table."""
     rows = [
         [
             row["change"],
@@ -82,9 +82,9 @@ def make_changes(changes: Sequence[pulumi_cli.Change]) -> str:
 
 
 def list_changes(changes: Sequence[pulumi_cli.Change]) -> list[dict[str, Any]]:
-    """List what was created, updated and so on.
+    """Group resource changes by operation, such as created or updated.
 
-    Hosts and services are named, and other resources counted.
+    Hosts and services are listed by name. Other resources are only counted.
     """
     rows = []
     for verb in dict.fromkeys(change.verb for change in changes):
@@ -104,12 +104,12 @@ def list_changes(changes: Sequence[pulumi_cli.Change]) -> list[dict[str, Any]]:
 
 
 def _list_names(urns: Sequence[str], kind: str) -> list[str]:
-    """List the resources of a type such as `swarm:index:Service` by name."""
+    """Return the sorted resource names of the URNs whose type ends in `kind`, such as `Service`."""
     return sorted(state.get_name(urn) for urn in urns if f":{kind}::" in urn)
 
 
 def join_names(names: Sequence[str]) -> str:
-    """Return the first few names, and count the others."""
+    """Join the first few names with commas, and summarize the rest as "N more"."""
     shown = list(names[:_MOST_NAMES])
     if len(names) > _MOST_NAMES:
         shown.append(f"{len(names) - _MOST_NAMES} more")
@@ -177,9 +177,9 @@ def make_text(status: Status, observation: Observation) -> str:
 
 
 def make_report(status: Status, observation: Observation) -> dict[str, Any]:
-    """Return what `status --json` prints.
+    """Return the data that `status --json` prints.
 
-    It has the outputs, and `swarm`, which is None if no manager answers.
+    It contains the stack's outputs and the key `swarm`, which is None if no manager responds.
     """
     urls = [
         {
@@ -230,7 +230,7 @@ def _tabulate(rows: Sequence[Mapping[str, str]]) -> str:
 
 
 def _tabulate_jobs(swarm: Swarm) -> str:
-    """Return the table of the scheduled jobs, with their times in words."""
+    """Format the table of scheduled jobs, with human-readable times of the last and next run."""
     lines = []
     for row in _list_jobs(swarm):
         last = ", ".join(filter(None, [row["last"], row["result"]]))
@@ -239,7 +239,7 @@ def _tabulate_jobs(swarm: Swarm) -> str:
 
 
 def _list_rows(status: Status, swarm: Swarm) -> dict[str, list[dict[str, str]]]:
-    """List the rows of the tables of the swarm. Keys name columns."""
+    """Return the rows of the node, service, task and mount tables. Row keys are column names."""
     return {
         "nodes": _list_nodes(status, swarm),
         "services": _list_services(swarm),
@@ -249,7 +249,7 @@ def _list_rows(status: Status, swarm: Swarm) -> dict[str, list[dict[str, str]]]:
 
 
 def _list_mounts(status: Status, swarm: Swarm) -> list[dict[str, str]]:
-    """List where services keep what they write, and its newest backup."""
+    """List the storage location of each service's data, with its most recent backup."""
     rows = []
     for name, spec in sorted(swarm.specs.items()):
         for home in homes.list_homes(spec):
@@ -266,7 +266,7 @@ def _list_mounts(status: Status, swarm: Swarm) -> list[dict[str, str]]:
 
 
 def _list_nodes(status: Status, swarm: Swarm) -> list[dict[str, str]]:
-    """List the swarm's nodes, and those of the outputs that are missing from it."""
+    """List the swarm's nodes, plus nodes that are in the stack's outputs but not in the swarm."""
     zones = {node["name"]: node.get("zone") or "" for node in status.nodes}
     rows = []
     for node in swarm.nodes:
@@ -341,7 +341,7 @@ def _list_services(swarm: Swarm) -> list[dict[str, str]]:
 
 
 def _describe_range(spec: Mapping[str, Any]) -> str:
-    """Return a service's range, with the share at which the managers aim."""
+    """Format a service's replica range and autoscaling target, such as `2-8 at 50% CPU`."""
     allowed = automation.find_range(spec)
     if allowed is None:
         return ""
@@ -352,7 +352,7 @@ def _describe_range(spec: Mapping[str, Any]) -> str:
 
 
 def _list_jobs(swarm: Swarm) -> list[dict[str, str]]:
-    """List the scheduled jobs. Their times are there in words, and as timestamps."""
+    """List the scheduled jobs, with their run times both as readable text and as timestamps."""
     rows = []
     for job in jobs.list_jobs(swarm):
         run = job.last_run
@@ -375,7 +375,7 @@ def _stamp(time: datetime.datetime) -> str:
 
 
 def _list_tasks(swarm: Swarm) -> list[dict[str, str]]:
-    """List the tasks that should run, whether they have a node or wait for one."""
+    """List the tasks that should be running, including tasks not yet assigned to a node."""
     names = swarm.service_names
     scheduled = {job.name for job in jobs.list_jobs(swarm)}
     rows = []
@@ -383,7 +383,7 @@ def _list_tasks(swarm: Swarm) -> list[dict[str, str]]:
         if task["DesiredState"] not in ("running", "complete"):
             continue
         service = names.get(task["ServiceID"], "")
-        # The tasks of earlier runs stay.
+        # Skip the tasks that swarm retains from a scheduled job's earlier runs.
         if service in scheduled and not judgement.list_alive([task], swarm.nodes):
             continue
         slot = task.get("Slot")
@@ -402,7 +402,7 @@ def _list_tasks(swarm: Swarm) -> list[dict[str, str]]:
 
 
 def _shorten(time: str | None) -> str:
-    """Return a time of the Engine API without the fraction of its seconds."""
+    """Remove the fractional seconds from an Engine API timestamp."""
     if not time:
         return ""
     return time.partition(".")[0].removesuffix("Z") + "Z"

@@ -1,4 +1,4 @@
-"""The checks of `doctor` on the swarm's state, nodes, services and tasks. Pure."""
+"""The `doctor` checks for the swarm's state, nodes, services and tasks. They do no I/O."""
 
 import collections
 import functools
@@ -40,14 +40,14 @@ _CUT_OFF = (
 )
 _READ_LOG = "sudo journalctl --unit docker --lines 20 --no-pager"
 _MOST_REASONS = 6
-# What a task can reserve: the key in the Engine API, and the unit's name and size.
+# The resources that a task can reserve: Engine API key, display unit, and size of that unit.
 _RESOURCES = (("NanoCPUs", "CPUs", 1e9), ("MemoryBytes", "MiB of memory", 2**20))
 
 
 def _needs_swarm(
     check: Callable[[Observation, Swarm], list[Finding]],
 ) -> Callable[[Observation], list[Finding]]:
-    """Skip a check if no manager answers."""
+    """Decorate a check so that it receives the live swarm, or is skipped if no manager responds."""
 
     @functools.wraps(check)
     def run(observation: Observation) -> list[Finding]:
@@ -57,7 +57,7 @@ def _needs_swarm(
 
 
 def check_state(observation: Observation) -> list[Finding]:
-    """Find nodes that are in the outputs but not in the state."""
+    """Report nodes that are listed in the stack's outputs but missing from Pulumi's state."""
     if not observation.lost_nodes:
         return []
     lost = ", ".join(observation.lost_nodes)
@@ -81,7 +81,7 @@ def check_locked(observation: Observation) -> list[Finding]:
 
 
 def check_quorum(observation: Observation) -> list[Finding]:
-    """Find a lost quorum, or managers that do not answer."""
+    """Report that the swarm has lost its quorum or that no manager responds."""
     if observation.swarm is not None or not observation.desired.nodes:
         return []
     # check_connections and check_locked report these causes.
@@ -131,7 +131,7 @@ def check_expired(observation: Observation, _swarm: Swarm) -> list[Finding]:
 
 
 def _get_state(host: Host | None) -> str:
-    """Return the state of a host's own membership; empty if its engine is silent."""
+    """Return a host's swarm state (`LocalNodeState`); empty if its Docker engine is unreachable."""
     if host is None or host.error:
         return ""
     return str(host.membership.get("LocalNodeState", ""))
@@ -170,7 +170,7 @@ def _is_unreachable_manager(node: Plain) -> bool:
 
 @_needs_swarm
 def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
-    """Find nodes that are down, and whether their machines still answer."""
+    """Report nodes that are down or have left the swarm, and whether their VMs still respond."""
     commands = observation.commands
     hosts = {host.name: host for host in observation.hosts}
     findings = []
@@ -210,8 +210,8 @@ def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
                 "its machine is gone and has left it behind."
             )
             removal = f"docker node rm --force {node['ID']}"
-            # Demote only members of the raft. A recovery removes the other managers
-            # from it, and the engine refuses to demote those.
+            # Demote only Raft members. A quorum recovery removes the other managers from the Raft
+            # cluster, and Docker then refuses to demote them.
             if node.get("ManagerStatus"):
                 removal = f"docker node demote {node['ID']} && {removal}"
             command = commands.on(swarm.manager, removal)
@@ -232,7 +232,7 @@ def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
 
 @_needs_swarm
 def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
-    """Find differences between the swarm and the state that no other check reports."""
+    """Report drift between the live swarm and Pulumi's state, unless another check covers it."""
     commands = observation.commands
     down = [
         f"node {swarm.name_node(node['ID'])}"
@@ -244,7 +244,8 @@ def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
 
     findings = []
     for drift in list_drift(observation.desired, swarm):
-        # The subject is a name, followed by a property if only that differs.
+        # The subject is a node or service name, followed by a property if only that property
+        # differs.
         kind, _, subject = drift.what.partition(" ")
         name, has_property, _ = subject.partition(" ")
         # check_nodes and check_state report these.
@@ -293,7 +294,10 @@ def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
 
 @_needs_swarm
 def check_constraints(observation: Observation, swarm: Swarm) -> list[Finding]:
-    """Find constraints that an interrupted leave, or move of a port, left on services."""
+    """Report temporary placement constraints that an interrupted operation left on services.
+
+    They are added while a node is drained, or while a port moves from one service to another.
+    """
     leaving = [
         node["ID"] for node in swarm.nodes if node["Spec"]["Availability"] != "active"
     ]
@@ -331,7 +335,7 @@ def check_constraints(observation: Observation, swarm: Swarm) -> list[Finding]:
 
 
 def _find_successor(swarm: Swarm, name: str, node_ids: Sequence[str]) -> str:
-    """Return another service that has or awaits a port of this one on these nodes."""
+    """Return the service that is taking over a port of service `name` on these nodes, or ""."""
     own_ports = Service(swarm.specs[name]).published.keys()
     for other, spec in swarm.specs.items():
         if other == name or own_ports.isdisjoint(Service(spec).published):
@@ -343,9 +347,9 @@ def _find_successor(swarm: Swarm, name: str, node_ids: Sequence[str]) -> str:
 
 @_needs_swarm
 def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
-    """Find services that swarm has given up: their update, their tasks, or a run.
+    """Report failed service updates, tasks that swarm no longer restarts, and job run problems.
 
-    Swarm also pauses the update of a task that runs once and ends well. That is fine.
+    Swarm also pauses an update when a one-off job exits successfully. That is not a failure.
     """
     loops = swarm.list_restart_loops(observation.now).values()
     looping = {ended[0]["ServiceID"] for ended in loops}
@@ -381,7 +385,7 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
 
 
 def _explain_stop(observation: Observation, name: str, task: Plain) -> Finding:
-    """Explain why a task that has not failed gets no successor."""
+    """Explain why swarm does not replace a task that ended without failing."""
     source, _ = find_source(observation, name)
     if task["Status"]["State"] == "complete":
         cause = "It is a server, but its task has ended with 0"
@@ -397,7 +401,7 @@ def _explain_stop(observation: Observation, name: str, task: Plain) -> Finding:
 
 @_needs_swarm
 def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]:
-    """Find tasks that restart again and again, and quote their last output."""
+    """Report tasks that are in a restart loop, with their last log lines."""
     findings = []
     services = swarm.service_names
     reported = failed_releases.list_names(observation)
@@ -443,7 +447,7 @@ def _explain_exit(status: Plain) -> str:
 
 @_needs_swarm
 def check_pending_tasks(observation: Observation, swarm: Swarm) -> list[Finding]:
-    """Find tasks that fit on no node, with the reason for every node."""
+    """Report tasks that cannot be scheduled, and why each node is unsuitable."""
     services = swarm.service_names
     pending: dict[str, list[Plain]] = collections.defaultdict(list)
     for task in swarm.tasks:
@@ -484,9 +488,10 @@ def check_pending_tasks(observation: Observation, swarm: Swarm) -> list[Finding]
 
 
 def _explain_refusal(task: Plain, node: Plain) -> str:
-    """Return why a node does not take a task.
+    """Return why a task cannot be scheduled on a node.
 
-    Only the scheduler knows what other tasks have reserved.
+    If no other reason applies, assume that the node is full. Only swarm's scheduler knows the
+    reservations of the other tasks.
     """
     if not constraints.takes_tasks(node):
         state = node["Status"]["State"]
@@ -509,7 +514,7 @@ def _explain_refusal(task: Plain, node: Plain) -> str:
 
 
 def find_source(observation: Observation, name: str) -> tuple[str, str]:
-    """Return where a service is defined, and the command that edits and deploys it."""
+    """Return a service's location in its compose file, and a command to edit and deploy it."""
     application, _, service = name.partition("_")
     file = observation.compose_files.get(application)
     up = observation.commands.make("up")

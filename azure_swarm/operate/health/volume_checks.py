@@ -1,4 +1,4 @@
-"""The checks of `doctor` on volumes, their disk and its backups. Pure."""
+"""The `doctor` checks for volumes, the data disk and its backups. They do no I/O."""
 
 import datetime
 
@@ -9,12 +9,12 @@ from azure_swarm.operate.health.observations import DISK_LIMIT, Observation, Pla
 from azure_swarm.operate.messages import Finding
 from azure_swarm.providers.swarm.volumes import data_loss
 
-# One nightly backup may fail.
+# Two days, to tolerate one failed nightly backup.
 _OLDEST_BACKUP = datetime.timedelta(days=2)
 
 
 def check_waiting(observation: Observation) -> list[Finding]:
-    """Find services that an interrupted run has stopped for the disk."""
+    """Report services that an unfinished `up` or `restore` has paused to wait for the data disk."""
     why = (
         "An up or a restore has stopped it. "
         "If that has ended, an up finishes what it began."
@@ -30,7 +30,7 @@ def check_waiting(observation: Observation) -> list[Finding]:
 
 
 def check_homes(observation: Observation) -> list[Finding]:
-    """Find data that is in no backup, unless `allowDataLoss` names it."""
+    """Report service data that backups do not cover, unless `allowDataLoss` lists it."""
     if observation.swarm is None:
         return []
 
@@ -53,9 +53,9 @@ def check_homes(observation: Observation) -> list[Finding]:
 
 
 def check_options(observation: Observation) -> list[Finding]:
-    """Find volumes that have other options than their mounts.
+    """Report existing volumes whose driver options differ from the options in the service spec.
 
-    The engine reads the options only when it creates a volume.
+    Docker applies the options only when it creates a volume.
     """
     swarm = observation.swarm
     if swarm is None:
@@ -70,7 +70,7 @@ def check_options(observation: Observation) -> list[Finding]:
                     outdated.setdefault(volume["Name"], set()).add(host)
 
         source, command = swarm_checks.find_source(observation, name)
-        # Options may hold a password, so none is quoted.
+        # Do not print the options, because they may contain a password.
         why = (
             "A volume keeps the options that it was created with. For the new ones, "
             f"give it another name{source}; its data does not move along."
@@ -85,21 +85,22 @@ def check_options(observation: Observation) -> list[Finding]:
 
 
 def _differs(volume: Plain, mount: Plain) -> bool:
-    """True if a mount would create a volume with other options than it has."""
+    """True if an existing volume's driver options differ from the options of a mount."""
     options = mount.get("VolumeOptions") or {}
     _, wanted = disk.get_driver(mount)
     found = volume.get("Options") or {}
     if wanted:
         return bool(wanted != found)
 
-    # An external volume has options of its own, and the disk's were never in a file.
+    # Two kinds of volume have options that never came from a compose file: external volumes, and
+    # volumes on the data disk.
     is_external = not names.get_stack(options.get("Labels"))
     is_on_disk = str(found.get("device", "")).startswith(disk.FOLDER)
     return bool(found) and not is_external and not is_on_disk
 
 
 def check_volume_disk(observation: Observation) -> list[Finding]:
-    """Find that the disk is nearly full."""
+    """Report a data disk that is nearly full."""
     reports = observation.reports.values()
     shares = [report.disks.get(disk.FOLDER, 0) for report in reports]
     used = max(shares, default=0)
@@ -121,7 +122,11 @@ def check_volume_disk(observation: Observation) -> list[Finding]:
 
 
 def check_backup(observation: Observation) -> list[Finding]:
-    """Find a late schedule, or without one a protected environment with no recent backup."""
+    """Report that the data disk's backup is overdue.
+
+    With a backup schedule, check that the schedule is on time. Without a schedule, only a protected
+    environment needs a recent backup.
+    """
     last = observation.last_backup
     if last and (backups := observation.desired.backups):
         return _check_schedule(observation, backups, last.idle)
