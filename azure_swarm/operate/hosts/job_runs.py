@@ -12,7 +12,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 
 async def plan_run(client: SwarmClient, service_id: str) -> str:
-    """Return what another run of a job does, in one sentence."""
+    """Return a sentence that tells the user the effect of running a scheduled job now."""
     service, tasks, nodes = await convergence.read_service(client, service_id)
     name = service["Spec"]["Name"]
     if judgement.list_alive(tasks, nodes):
@@ -25,15 +25,15 @@ async def run_job(
     service_id: str,
     report: Callable[[str], None],
 ) -> None:
-    """Start a run as the managers do, and wait for its end, however long it takes.
+    """Start a scheduled job as its schedule would, and wait without a timeout until it ends.
 
-    Raise a `ResourceError` with the job's last output if it fails.
+    If the job fails, raise `ResourceError` with its last output.
     """
     path = f"/services/{service_id}"
     await client.change(path, _set_counts)
     started = await client.request("GET", path)
     name = started["Spec"]["Name"]
-    # A job with a schedule counts as complete, whatever its runs do.
+    # Drop the labels: a job with a schedule label counts as converged regardless of its runs.
     unscheduled = {**started, "Spec": {**started["Spec"], "Labels": {}}}
 
     async def probe(waiter: waiting.Waiter) -> bool | None:

@@ -1,6 +1,6 @@
-"""Runs a command once, as a job with the template of a service.
+"""Runs a command as a one-off swarm job, based on an existing service's task template.
 
-Only a service can have the swarm's secrets and join all of its networks.
+A plain container is not enough: only a service can use swarm secrets and join any swarm network.
 """
 
 import copy
@@ -41,12 +41,15 @@ _LOG_OPTIONS = {"max-size": str(_LOG_BYTES), "max-file": "2"}
 def make_spec(
     service: ApiObject, name: str, arguments: Sequence[str]
 ) -> dict[str, Any]:
-    """Return a job like a service, without what brings it traffic or the service's data."""
+    """Return the spec of a one-off job that copies a service but runs with other arguments.
+
+    The job does not receive the service's traffic, named volumes or writable bind mounts.
+    """
     owner = Service(copy.deepcopy(service))
     container = {**owner.container, "Args": list(arguments)}
     container["Healthcheck"] = {"Test": ["NONE"]}
     container["Mounts"] = [mount for mount in owner.mounts if not _has_data(mount)]
-    # Docker's DNS also answers for the host name of a container.
+    # Docker's DNS also resolves a container's hostname, which could send traffic to the job.
     container.pop("Hostname", None)
     container.pop("Labels", None)
 
@@ -54,10 +57,10 @@ def make_spec(
         "ContainerSpec": container,
         "Networks": [{"Target": network["Target"]} for network in owner.networks],
         "Placement": owner.placement,
-        # Without reservations, it also starts on full hosts.
+        # Omit reservations, so that the job can also start on fully reserved hosts.
         "Resources": {"Limits": owner.limits},
         "RestartPolicy": {"Condition": "none"},
-        # `docker logs` can read this one, whatever the hosts have.
+        # `docker logs` can read the `local` driver, whichever log driver the hosts default to.
         "LogDriver": {"Name": "local", "Options": _LOG_OPTIONS},
     }
     return {
@@ -70,14 +73,17 @@ def make_spec(
 
 
 def _has_data(mount: ApiObject) -> bool:
-    """True for a named volume, and for a folder of the host that can be written."""
+    """True if a mount is a named volume or a writable bind mount."""
     if mount.get("Type") == "bind":
         return not mount.get("ReadOnly")
     return bool(mount.get("Source"))
 
 
 def run(stack: Stack, service: str, arguments: Sequence[str]) -> int:
-    """Run a command, print its output, and return its exit code. Raise a `ToolError`."""
+    """Run a command as a one-off job of a service, print its output, and return its exit code.
+
+    Raise `ToolError` if input is redirected, the command cannot finish, or its output is damaged.
+    """
     exec_command = stack.hints.make("exec", SERVICE=service, CMD="COMMAND")
     advice = f"Use '{exec_command}', which passes input and output unchanged."
     if terminal.has_redirected_input():
@@ -121,7 +127,7 @@ def run(stack: Stack, service: str, arguments: Sequence[str]) -> int:
         await _remove(client, jobs.values())
 
     problem = ""
-    # If this process is killed or cut off, the manager removes the job.
+    # If this process is killed or disconnected, the manager removes the job.
     with openssh.run_afterwards(
         environment, location.leader, f"docker service rm {name}"
     ):
@@ -134,7 +140,7 @@ def run(stack: Stack, service: str, arguments: Sequence[str]) -> int:
         finally:
             stack.connect(clean_up)
 
-    # A slow producer writes to the pipe only after the command has started.
+    # Check stdin again: a slow producer may write to the pipe only after the command has started.
     if terminal.has_redirected_input():
         problem = "it did not receive the piped input"
     if problem:
@@ -145,7 +151,10 @@ def run(stack: Stack, service: str, arguments: Sequence[str]) -> int:
 
 
 def _copy_output(environment: openssh.Environment, host: str, container: str) -> str:
-    """Print a container's log. Return how the output is damaged; empty if it is intact."""
+    """Print a container's log as it is written.
+
+    Return a description of any truncation or corruption, or an empty string if the log is intact.
+    """
     problem = ""
     size = 0
     is_redirected = not sys.stdout.isatty()
@@ -170,7 +179,7 @@ async def _wait_for_task(
     job_id: str,
     states: Sequence[str],
 ) -> ApiObject:
-    """Return the task of a job once it is in one of these states."""
+    """Wait until a job's task reaches one of the given states, and return the task."""
 
     async def probe(_waiter: waiting.Waiter) -> ApiObject | None:
         _, found, nodes = await convergence.read_service(client, job_id)
@@ -186,7 +195,10 @@ async def _wait_for_task(
 
 
 async def _list_forgotten(client: SwarmClient) -> list[ApiObject]:
-    """List the jobs that ended over an hour ago: their manager went down with their `run`."""
+    """List leftover jobs of the `run` command that ended over an hour ago.
+
+    A job is left over if both the `run` process and the manager that would remove the job died.
+    """
     limit = datetime.datetime.now(datetime.UTC) - datetime.timedelta(hours=1)
     old = {
         task["ServiceID"]

@@ -1,6 +1,6 @@
-"""Finds, stops and starts the machines of a stack.
+"""Finds, stops and starts the VMs of a stack.
 
-A stopped machine is not gone: it keeps its disk, its addresses and its place in the swarm.
+A stopped VM is not deleted: it keeps its disk, its IP addresses and its swarm membership.
 """
 
 import contextlib
@@ -23,9 +23,10 @@ _RETURN_SECONDS = 180.0
 
 @dataclasses.dataclass(frozen=True)
 class Stopped:
-    """The stopped machines of a stack, and advice on how to start them.
+    """The stopped VMs of a stack, and advice on how to start them.
 
-    `blocks` is true if the swarm cannot be changed without them.
+    `blocks` is true if the swarm cannot be managed, because the jump host or at least half of the
+    managers are stopped.
     """
 
     names: Sequence[str] = ()
@@ -34,7 +35,7 @@ class Stopped:
 
 
 def find_stopped(stack: Stack) -> Stopped:
-    """Return the stopped machines of a cluster; none if Azure's CLI does not answer."""
+    """Return the stopped VMs of a cluster. The result is empty if the Azure CLI fails."""
     export = stack.public.export
     names = []
     with contextlib.suppress(operate.ToolError):
@@ -57,9 +58,9 @@ def find_stopped(stack: Stack) -> Stopped:
 
 @contextlib.contextmanager
 def explain_silence(stack: Stack) -> Iterator[None]:
-    """If the swarm does not answer because machines are stopped, say that instead.
+    """Replace a connection or quorum error with advice to run `wake`, if stopped VMs caused it.
 
-    Asking Azure takes seconds, so this asks only after a failure.
+    Querying Azure takes seconds, so the VMs' power state is checked only after a failure.
     """
     try:
         yield
@@ -79,11 +80,11 @@ def _list_stopped(stack: Stack, machines: Mapping[str, str]) -> list[str]:
 
 
 def wake(stack: Stack) -> list[str]:
-    """Start the stopped machines of a stack and return their names.
+    """Start the stopped VMs of a stack and return their names.
 
-    The managers start together, since the swarm needs most of them, and the workers
-    once a manager answers. Then services start that swarm leaves down. After a failure,
-    start the other machines anyway, and raise a `ToolError` at the end.
+    The managers start together, because the swarm needs a quorum. The workers start once a manager
+    responds. Finally, start the services that swarm does not restart by itself. After a failure,
+    still start the remaining VMs, and raise `ToolError` at the end.
     """
     _require_machines(stack)
     return _run_each(stack, _wake_cluster)
@@ -124,14 +125,14 @@ def _wake_cluster(stack: Stack) -> list[str]:
 
 
 def sleep(stack: Stack) -> list[str]:
-    """Shut the machines of a stack down, the managers last, and return their names.
+    """Shut down the VMs of a stack, the managers last, and return their names.
 
-    Ask first on Azure, and raise a `ToolError` if the stack is protected. After a
-    failure, stop the other machines anyway, and raise one at the end.
+    Raise `ToolError` if the stack is protected. On Azure, ask for confirmation first. After a
+    failure, still stop the remaining VMs, and raise `ToolError` at the end.
     """
     _require_machines(stack)
     for cluster in stack.list_chosen():
-        # The program may protect resources of its own, such as a database.
+        # Ignore protected resources that the user's program adds, such as a database.
         if any(map(state.is_ours, state.list_protected(cluster.export))):
             raise operate.ToolError(
                 f"Stack {stack.name} is protected: set protect to false, "
@@ -163,7 +164,10 @@ def _require_machines(stack: Stack) -> None:
 
 
 def _run_each(stack: Stack, work: Callable[[Stack], list[str]]) -> list[str]:
-    """Work on each cluster, also after a failure, and return the machines' names."""
+    """Call `work` for each selected cluster, and return the combined VM names.
+
+    Continue after a `ToolError`, and raise all such errors together at the end.
+    """
     names = []
     failures = []
     for cluster in stack.list_chosen():
@@ -177,7 +181,7 @@ def _run_each(stack: Stack, work: Callable[[Stack], list[str]]) -> list[str]:
 
 
 class _Run:
-    """One run of `wake` or `sleep` on a cluster. A failure does not end it."""
+    """One run of `wake` or `sleep` on a cluster, which records failures and continues."""
 
     def __init__(self, stack: Stack) -> None:
         self.machines = state.list_machines(stack.export)
@@ -187,7 +191,7 @@ class _Run:
         self._failures: list[str] = []
 
     def attempt(self, work: Callable[[], None]) -> bool:
-        """Return whether something succeeds, and remember the reason if it does not."""
+        """Call `work` and return whether it succeeded. Record any error for `finish` to raise."""
         try:
             work()
         except (operate.ToolError, kit.ResourceError) as error:
@@ -210,7 +214,7 @@ class _Run:
             self.attempt(lambda: operate.run(self._stack.cloud.stop(ids)))
 
     def find_asleep(self) -> Stopped:
-        """Return the machines that are still stopped after a failure."""
+        """Return the VMs that are still stopped. The result is empty if no step has failed."""
         if not self._failures:
             return Stopped()
         return find_stopped(self._stack)

@@ -1,6 +1,6 @@
-"""Brings a swarm back whose hosts were stopped.
+"""Brings a swarm back online after its hosts were stopped.
 
-`wake` uses it, and `doctor` names its command.
+`wake` uses this module, and `doctor` suggests its certificate renewal command.
 """
 
 import contextlib
@@ -30,11 +30,11 @@ _RENEWAL_SECONDS = 120.0
 
 
 def make_renewal_command(address: str) -> str:
-    """Return the command that lets a manager with an expired certificate go on alone.
+    """Return the shell command that recovers a swarm from one manager with an expired certificate.
 
-    The certificate expired while the host was stopped, and an engine refuses to recover
-    a swarm that it could not return to. So the engine must first forget that it was in
-    one. The swarm's data stay, and the manager gets a new certificate.
+    The certificate expired while the host was stopped, and Docker refuses to recover a swarm that
+    it could not rejoin. So the command first moves Docker's membership file away. The swarm's data
+    is kept, and the host becomes the only manager, with a new certificate.
     """
     steps = [
         "sudo systemctl stop docker.socket docker",
@@ -46,7 +46,7 @@ def make_renewal_command(address: str) -> str:
 
 
 class Managers:
-    """The managers of a swarm, and what they need after their hosts have started."""
+    """Runs the recovery steps on a swarm's managers after stopped VMs have started again."""
 
     def __init__(self, stack: Stack) -> None:
         self.names = stack.swarm.managers
@@ -54,15 +54,15 @@ class Managers:
         self._hints = stack.hints
 
     async def await_leader(self, hosts: Hosts, seconds: float) -> None:
-        """Unlock the managers, and wait until they have a leader.
+        """Unlock the managers, and wait until they have elected a leader.
 
-        Raise a `ToolError` if they cannot have one.
+        Raise `ToolError` if expired certificates make an election impossible.
         """
         client = SwarmClient(hosts, self.names)
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
             client.expect_manager()
-            # Managers that answer may have no leader yet.
+            # Managers that respond may not have elected a leader yet.
             with contextlib.suppress(QuorumLost):
                 if await client.exists():
                     return True
@@ -78,23 +78,24 @@ class Managers:
             if 2 * len(expired) >= len(self.names):
                 await self._renew(hosts, expired)
             elif 2 * len(away) < len(self.names):
-                # An unlocked manager waits for a leader, and so for most of the others.
+                # Unlock only once a majority is reachable, because an unlocked manager waits for a
+                # leader.
                 await self._unlock(client)
             return None
 
         await waiting.wait_for("a manager to answer", probe, seconds=seconds)
 
     async def _unlock(self, client: SwarmClient) -> None:
-        # An engine whose certificate has expired refuses the right key, and says why
-        # only after that.
+        # An engine with an expired certificate rejects even the correct key, and reports the expiry
+        # only after that attempt.
         with contextlib.suppress(EngineError, HostUnreachable):
             await unlocking.unlock_all(client, self.names, self._unlock_key)
 
     async def _renew(self, hosts: Hosts, expired: Sequence[str]) -> None:
-        """Let the only manager continue with a new certificate.
+        """Renew the expired certificate of the swarm's only manager.
 
-        With several managers a person must choose one, so raise a `ToolError`. Raise
-        one with autolock, too.
+        Raise `ToolError` if there are several managers, because the operator must choose which to
+        recover from. Also raise it if autolock is enabled.
         """
         if len(self.names) > 1 or self._unlock_key:
             raise operate.ToolError(
@@ -123,7 +124,7 @@ class Managers:
         client = SwarmClient(hosts, self.names)
 
         async def probe(waiter: waiting.Waiter) -> list[str] | None:
-            # Managers may be late, and they need the key, too.
+            # Managers that boot late must be unlocked too.
             await self._unlock(client)
 
             engines = await client.inspect_all(nodes)
@@ -152,9 +153,10 @@ class Managers:
         nodes: Sequence[str],
         seconds: float,
     ) -> None:
-        """Start the services that their restart policy leaves down.
+        """Start the stopped services that swarm will not restart because of their restart policy.
 
-        `nodes` have just started, so the managers may not know yet what has ended there.
+        First wait for `nodes` to report their tasks. They have just booted, so the managers may not
+        know yet which of their tasks have ended.
         """
         client = SwarmClient(hosts, self.names)
         services = await client.request("GET", "/services") or []
@@ -182,7 +184,7 @@ class Managers:
 
 
 async def _has_reported(client: SwarmClient, host: str, services: Set[str]) -> bool:
-    """True if a node is ready, and runs what the managers believe of these services."""
+    """True if a node is ready and the managers' view of these services' tasks on it is current."""
     view = await client.inspect(host)
     ready = [node.node_id for node in await client.list_nodes() if node.ready]
     if view is None or view.node_id not in ready:
@@ -195,7 +197,7 @@ async def _has_reported(client: SwarmClient, host: str, services: Set[str]) -> b
         status = task["Status"]
         has_ended = status["State"] in ("failed", "complete")
         if has_ended and task["DesiredState"] == "running":
-            # Swarm has yet to decide about a successor.
+            # Swarm has not yet decided whether to replace the task.
             return False
         container_id = Task(task).container_id
         if status["State"] != "running" or not container_id:

@@ -1,11 +1,11 @@
 """Restarts hosts (`reboot`) and the tasks of services (`restart`).
 
-Hosts restart one at a time, and are drained first.
+Hosts are drained and rebooted one at a time. An upgrade that needs a reboot creates
+/var/run/reboot-required.
 
-An upgrade that needs a restart writes /var/run/reboot-required. Before a host is
-drained, a marker file with the id of its boot is written to its disk, and removed when
-the host serves again. So an interrupted run can continue: a host that still has the
-marked boot is restarted, and one with a newer boot is returned to service.
+Before a host is drained, its current boot ID is written to a marker file on its disk. The file is
+removed when the host is back in service. This lets an interrupted run continue: a host whose boot
+ID still matches the marker is rebooted, and a host with a new boot ID is returned to service.
 """
 
 import asyncio
@@ -54,10 +54,10 @@ _SERVICE_SECONDS = 600.0
 
 @dataclasses.dataclass(frozen=True)
 class Boot:
-    """A host's current boot, and whether it needs a restart.
+    """A host's current boot ID, and whether the host needs a reboot.
 
-    If the host has a marker, `marked_id` is the boot in which a run drained it, and
-    `marked_at` is when the marker was last touched.
+    If `reboot` has left a marker file on the host, `marked_id` is the boot ID at the time of the
+    drain, and `marked_at` is the file's modification time.
     """
 
     boot_id: str
@@ -72,11 +72,11 @@ async def restart_hosts(
     only: str,
     report: Callable[[str], None],
 ) -> Sequence[str]:
-    """Restart the host `only`, or all that need it, and return their names in order.
+    """Reboot the host named by `only`, or all hosts that need it, and return their names in order.
 
-    Leave out hosts that are down, and raise a `ResourceError` that names them once the
-    others have restarted. Raise one before anything changes if a manager must not
-    restart, or if another run is at work.
+    Skip hosts that are down, and name them in a `ResourceError` after the other hosts have
+    rebooted. Raise `ResourceError` before any change if a manager cannot safely reboot, or if
+    another `reboot` is in progress.
     """
     run = _Run(hosts, desired, report)
     names = [only] if only else list(desired.nodes)
@@ -115,7 +115,7 @@ async def restart_hosts(
 
 
 class _Run:
-    """One run of `reboot`. `left_out` maps hosts that are down to the reasons."""
+    """One run of `reboot`. `left_out` maps each host that was skipped as down to the reason."""
 
     def __init__(
         self,
@@ -135,7 +135,7 @@ class _Run:
         self._report(f"{elapsed:6.1f} s  {host}: {text}")
 
     async def find_boot(self, host: str) -> Boot | None:
-        """Return a host's boot. If it does not answer, leave it out and return None."""
+        """Return a host's boot status. If it is unreachable, mark it skipped and return None."""
         try:
             return await self._inspect(host)
         except waiting.DeadlineReached as error:
@@ -143,7 +143,7 @@ class _Run:
             return None
 
     async def _inspect(self, host: str) -> Boot:
-        """Return a host's boot. Raise a `ResourceError` if another run works on it."""
+        """Return a host's boot status. Raise `ResourceError` if another run is rebooting it."""
         boot = await self._read_boot(host)
 
         async def probe(_waiter: waiting.Waiter) -> bool | None:
@@ -151,7 +151,7 @@ class _Run:
             return True if current.marked_at != boot.marked_at else None
 
         if boot.marked_id:
-            # A live run keeps touching its marker. An interrupted one does not.
+            # An active `reboot` keeps touching its marker file. An interrupted `reboot` does not.
             seconds = 2 * host_script.BEAT_SECONDS
             with contextlib.suppress(waiting.DeadlineReached):
                 await waiting.wait_for("another run", probe, seconds=seconds)
@@ -162,9 +162,9 @@ class _Run:
         return boot
 
     async def _read_boot(self, host: str) -> Boot:
-        """Return a host's boot.
+        """Read a host's boot ID, reboot-required flag and marker file.
 
-        Wait for the host: if an interrupted run restarted it, it may still be booting.
+        Wait for the host to respond: it may still be booting after an interrupted `reboot`.
         """
         what = f"host '{host}' to answer"
         answer = await self._wait_for_answer(host, _INSPECT, what, _STEP_SECONDS)
@@ -179,7 +179,7 @@ class _Run:
         seconds: float,
         old: str = "",
     ) -> str:
-        """Repeat a command until the host's answer is not `old`, and return it."""
+        """Repeat a command on a host until its output differs from `old`, and return the output."""
 
         async def probe(waiter: waiting.Waiter) -> str | None:
             try:
@@ -213,7 +213,7 @@ class _Run:
         )
 
     async def check(self, host: str) -> None:
-        """Raise `Refused` if a host must not restart now."""
+        """Raise `Refused` if it is not safe to reboot a host now."""
         snapshot = await self._make_member(host).take_snapshot()
         planner.plan_restart(host, snapshot)
 
@@ -223,7 +223,8 @@ class _Run:
         If an earlier run was interrupted, continue where it stopped.
         """
         boot = await self._inspect(host)
-        # Read the key now: if this is the only manager, nobody can tell it afterwards.
+        # Read the unlock key now: if this is the only manager, the swarm cannot provide the key
+        # after the reboot.
         unlock_key = await unlocking.read_key(self.client)
 
         beat = asyncio.ensure_future(self._keep_marker(host))
@@ -253,7 +254,7 @@ class _Run:
             beat.cancel()
 
     async def _keep_marker(self, host: str) -> None:
-        """Keep touching the marker, so that other runs see that this one is at work."""
+        """Touch the marker file periodically, as a heartbeat that other `reboot` runs can see."""
         touch = f"sudo touch -c {_MARKER}"
         while True:
             await asyncio.sleep(host_script.BEAT_SECONDS)
@@ -261,9 +262,9 @@ class _Run:
                 await self._hosts.run(host, touch, seconds=_LOGIN_SECONDS)
 
     async def _drain(self, host: str) -> None:
-        """Mark a host and drain it.
+        """Write the reboot marker file on a host, and drain the host.
 
-        If that fails, return it to service, since it will not restart.
+        If the drain fails, return the host to service, because it will not be rebooted.
         """
         member = self._make_member(host)
         actions = planner.plan_restart(host, await member.take_snapshot())
@@ -293,9 +294,9 @@ class _Run:
         self._log(host, "serves again")
 
     async def _wait_for_swarm(self, host: str, unlock_key: str) -> None:
-        """Wait until the host's engine is back in the swarm.
+        """Wait until the host's Docker engine has rejoined the swarm, unlocking it if necessary.
 
-        Before that, it would count as a new node.
+        Until then, the host would be mistaken for a new node.
         """
 
         async def probe(waiter: waiting.Waiter) -> bool | None:
@@ -318,7 +319,7 @@ async def plan_service(
     desired: state.DesiredSwarm,
     service_id: str,
 ) -> str:
-    """Return what a restart of a service does, in one sentence."""
+    """Return a sentence that tells the user how a restart will replace a service's tasks."""
     service, tasks, nodes = await convergence.read_service(client, service_id)
     name = service["Spec"]["Name"]
     names = {node["ID"]: read_hostname(node) for node in nodes}
@@ -334,7 +335,7 @@ async def plan_service(
         order = "each new task runs before the old one stops"
     else:
         order = "each old task stops before the new one starts"
-        # A port in host mode forwards requests to no other node.
+        # A port published in host mode does not forward requests to other nodes.
         serving = hosts
         if "host" in Service(service).publish_modes:
             serving = [host for host in hosts if host in desired.targets]
@@ -351,10 +352,10 @@ async def restart_service(
     deployed: ApiObject,
     report: Callable[[str], None],
 ) -> None:
-    """Replace the tasks of a service as an update does, and wait until it is complete.
+    """Force a rolling update of a service, and wait until the service has converged.
 
-    Its settings stay. `deployed` has its inputs in the state: the swarm may have an older
-    registry account for what runs once.
+    The service's configuration is unchanged. `deployed` holds its inputs from Pulumi's state,
+    because the swarm may have outdated registry credentials for a one-off job.
     """
     started = time.monotonic()
     service, tasks, _ = await convergence.read_service(client, service_id)
