@@ -1,6 +1,6 @@
-"""What services need, and the cheapest workers for that.
+"""Estimates the services' CPU and memory needs, and finds the cheapest workers that meet them.
 
-`measurement` asks the hosts. The others are pure: `needs` turns services and their use
-into reservations, `scheduler` places tasks as swarm does, `workers` tries numbers and
-sizes with it, and `report` writes the result.
+`measurement` queries the hosts. The other modules do no I/O: `needs` turns service specs and
+measured usage into reservations, `scheduler` simulates swarm's task placement, `workers` runs that
+simulation for different worker counts and VM sizes, and `report` formats the result.
 """

@@ -1,4 +1,4 @@
-"""Asks hosts and Prometheus how much the tasks of each service use."""
+"""Queries the hosts and Prometheus for the CPU and memory usage of each service's tasks."""
 
 import asyncio
 import dataclasses
@@ -16,20 +16,20 @@ from azure_swarm.providers.swarm.transport.hosts import Hosts
 
 _PROMETHEUS = "monitoring_prometheus"
 _QUERY_URL = "http://127.0.0.1:9090/api/v1/query"
-# Prometheus has little memory, and holds all series of a query in it.
+# Query in batches: Prometheus has little memory, and loads all series of a query into it.
 _SERVICES_A_QUERY = 20
 _QUERY_SECONDS = 130
 
 
 @dataclasses.dataclass(frozen=True)
 class Use:
-    """What the busiest task of a service has used, and for how long it was watched."""
+    """The highest CPU and memory usage among a service's tasks, and the measurement's duration."""
 
     cpus: float
     memory: float
     seconds: float
     is_monitored: bool = False
-    """True if `cpus` is the 95th percentile, and not the average since the start."""
+    """True if `cpus` is Prometheus's 95th percentile, not the average since the task started."""
 
 
 async def measure(
@@ -37,7 +37,10 @@ async def measure(
     swarm: Swarm,
     names: Collection[str],
 ) -> tuple[dict[str, Use], list[str]]:
-    """Return the use by service on some hosts, and a sentence for each failure."""
+    """Return CPU and memory usage by service, and a message for each failed measurement.
+
+    Tasks are measured on the named hosts. Prometheus's history takes precedence where it exists.
+    """
     failures = []
     command = f"sh -c {shlex.quote(software.read_file('metrics.sh'))} metrics.sh tasks"
 
@@ -61,7 +64,7 @@ async def measure(
 
 
 def _read_tasks(lines: Sequence[str]) -> dict[str, Use]:
-    """Return the use by service, from the lines of `metrics.sh tasks`."""
+    """Parse the output of `metrics.sh tasks` into CPU and memory usage by service."""
     uses: dict[str, Use] = {}
     for line in lines:
         _, service, now, cpu_seconds, _, memory, *created, _ = line.split()
@@ -77,7 +80,7 @@ def _read_tasks(lines: Sequence[str]) -> dict[str, Use]:
 
 
 def make_queries(services: Sequence[str]) -> list[str]:
-    """Return the queries for processors, memory and seconds watched, each by service."""
+    """Return the PromQL queries for each service's CPU usage, peak memory and seconds monitored."""
     only = f'{{service=~"{"|".join(services)}"}}'
     cpus = f"max by (service) (avg_over_time(azure_swarm_task_cpus{only}[5m]))"
     return [
@@ -88,7 +91,10 @@ def make_queries(services: Sequence[str]) -> list[str]:
 
 
 async def _ask_prometheus(hosts: Hosts, swarm: Swarm) -> dict[str, Use]:
-    """Return the use of the services that Prometheus knows. Raise a `ResourceError`."""
+    """Return the CPU and memory usage of the services for which Prometheus has data.
+
+    Raise `ResourceError` if Prometheus cannot be queried.
+    """
     tasks = swarm.list_running(_PROMETHEUS)
     if not tasks:
         raise kit.ResourceError(f"{_PROMETHEUS} has no running task.")

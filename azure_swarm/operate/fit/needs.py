@@ -1,4 +1,4 @@
-"""How many tasks each service has at most, and what each should reserve. Pure."""
+"""Computes each service's maximum task count and recommended reservation per task, without I/O."""
 
 import dataclasses
 import math
@@ -8,16 +8,16 @@ from azure_swarm.engine_api import ApiObject, Service, automation, views
 from azure_swarm.operate.fit import measurement
 
 MARGIN = 0.15
-"""What a task gets on top of its measured use."""
+"""The headroom that is added to a task's measured usage, as a fraction of that usage."""
 NANO = 10**9
 MIB = 2**20
-# Swarm refuses reservations below a thousandth of a processor, or of a few MiB.
+# Swarm rejects reservations below 0.001 CPUs or below a few MiB.
 _CPU_STEP = NANO // 1000
 _MEMORY_STEP = 8 * MIB
 
 
 class Amount(NamedTuple):
-    """Billionths of a processor, and bytes of memory."""
+    """A quantity of CPU (in billionths of a vCPU) and memory (in bytes)."""
 
     nano_cpus: int
     memory: int
@@ -25,23 +25,27 @@ class Amount(NamedTuple):
 
 @dataclasses.dataclass(frozen=True, eq=False)
 class Need:
-    """A service, and what its tasks ask of hosts."""
+    """A service's scheduling requirements: task count, CPU, memory and host ports."""
 
     name: str
     service: Service
     tasks: int | None
-    """None for one on each host."""
+    """The maximum number of concurrent tasks, or None for a global service."""
     use: measurement.Use | None
     reserved: Amount
     amount: Amount
-    """What each task should reserve."""
+    """The recommended CPU and memory reservation for each task."""
     most_a_host: float
     ports: frozenset[views.Port]
-    """The ports of its host that a task takes."""
+    """The ports that each task publishes in host mode, and so occupies on its host."""
 
 
 def make_need(service: ApiObject, use: measurement.Use | None) -> Need:
-    """Return the need of a service: its reservation, or its use if that is larger."""
+    """Return a service's scheduling requirements.
+
+    Each task needs its current reservation or its measured usage plus headroom, whichever is
+    larger.
+    """
     spec = Service(service)
     reserved = _read_amount(spec.reservations)
     amount = reserved
@@ -70,14 +74,14 @@ def _read_amount(resources: ApiObject) -> Amount:
 
 
 def _add_margin(used: float, step: int, limit: int) -> int:
-    """Return a use with its margin, rounded up. No task can use more than its limit."""
+    """Add headroom to measured usage, round up to `step`, and cap it at the task's limit."""
     steps = math.ceil(round(used * (1 + MARGIN)) / step)
     wanted = max(steps, 1) * step
     return min(wanted, limit) if limit else wanted
 
 
 def _count_tasks(service: Service) -> int | None:
-    """Return how many tasks a service may have at once; None for one on each host."""
+    """Return a service's maximum number of concurrent tasks, or None for a global service."""
     if service.is_on_every_node:
         return None
 

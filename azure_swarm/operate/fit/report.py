@@ -1,4 +1,4 @@
-"""The answer of `fit`, as data and as text. Pure."""
+"""Builds the report of the `fit` command, as JSON data and as text, without I/O."""
 
 import collections
 import math
@@ -23,7 +23,7 @@ def make_report(
     settings: Mapping[str, Any],
     failures: Sequence[str],
 ) -> dict[str, Any]:
-    """Run the search, and return what `--json` prints."""
+    """Search for the cheapest sufficient workers, and return the data that `fit --json` prints."""
     fleet = search.fleet
     same_size = search.find_fewest(fleet.model.size)
     cheapest = search.find_cheapest(same_size)
@@ -93,7 +93,7 @@ def _describe_offer(offer: workers.Offer | None) -> dict[str, Any] | None:
 
 
 def _list_service_notes(search: workers.Search) -> Iterator[str]:
-    """List what the numbers of services rest on, and which services a loss stops."""
+    """Yield notes on how services were estimated, and on services that depend on specific hosts."""
     kinds = collections.defaultdict(list)
     for need in search.needs:
         if need.use is None:
@@ -122,7 +122,7 @@ def _list_host_notes(
     search: workers.Search,
     settings: Mapping[str, Any],
 ) -> Iterator[str]:
-    """List what is special about today's hosts."""
+    """Yield caveats about the current hosts, such as a single manager or an unknown price."""
     fleet = search.fleet
     if not fleet.workers:
         yield "The stack has no workers: its managers run the services."
@@ -148,7 +148,7 @@ def _list_offer_notes(
     cheapest: workers.Offer | None,
     same_size: workers.Offer | None,
 ) -> Iterator[str]:
-    """List why nothing cheaper will do, and what the offers depend on."""
+    """Yield notes on why fewer workers are insufficient, and on the recommendations' conditions."""
     fleet = search.fleet
     if cheapest is None:
         largest = next(iter(search.list_candidates()), fleet.model.size)
@@ -181,7 +181,7 @@ def _list_offer_notes(
 
 
 def make_text(report: _Report, commands: Hints) -> str:
-    """Return the report for people."""
+    """Format the `fit` report as human-readable text."""
     notes = list(report["notes"])
     if shortage := report["today"]["shortage"]:
         notes.insert(0, f"Today's hosts are not enough: {shortage}.")
@@ -224,7 +224,7 @@ def _format_services(services: Sequence[_Report]) -> str:
             ]
 
         need = service["need"]
-        # Rounded up, it could exceed the limit.
+        # Round down, because rounding up could exceed the memory limit.
         mebibytes = need["memoryBytes"] // needs.MIB
         wanted = f'reservations: {{cpus: "{need["cpus"]:g}", memory: {mebibytes}M}}'
         if need == service["reserved"]:
@@ -265,7 +265,7 @@ def _format_offers(report: _Report) -> str:
 
 
 def _sum_up(services: Sequence[_Report]) -> str:
-    """Return the number of tasks, and what they use on average."""
+    """Return a phrase that gives the total task count and the average usage per task."""
     tasks = sum(service["tasks"] for service in services)
     measured = [service for service in services if service["use"]]
     if not measured:

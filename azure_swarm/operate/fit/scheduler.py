@@ -1,8 +1,8 @@
-"""Places tasks as swarm does, and finds what goes wrong when hosts are lost. Pure.
+"""Simulates swarm's task placement and finds capacity shortages after host failures, without I/O.
 
-Swarm does not pack. Of the hosts with room for its reservation, a task goes to the one
-with the fewest tasks of its service, and then with the fewest tasks. A running task
-never moves. See swarmkit, manager/scheduler.
+Swarm spreads tasks instead of bin-packing them. Among the hosts with capacity for a task's
+reservation, it picks the host with the fewest tasks of that service, and breaks ties by the total
+task count. It never moves a running task. See manager/scheduler in swarmkit.
 """
 
 import collections
@@ -13,8 +13,8 @@ from collections.abc import Collection, Mapping, Sequence
 from azure_swarm.engine_api import ApiObject, NodeFacts, judgement, views
 from azure_swarm.operate.fit.needs import Amount, Need
 
-# The order in which services start is chance, and so is swarm's choice among equal
-# hosts. Small swarms depend on it most, and are quick to try.
+# The simulation is repeated because the start order of services is random, as is swarm's choice
+# among equal hosts. Small swarms are the most sensitive to this, and are quick to simulate.
 _MOST_ROUNDS = 100
 _FEWEST_ROUNDS = 3
 _TASKS_IN_ALL_ROUNDS = 6000
@@ -22,25 +22,28 @@ _TASKS_IN_ALL_ROUNDS = 6000
 
 @dataclasses.dataclass(frozen=True, eq=False)
 class Host:
-    """A host that exists, or could."""
+    """An existing or hypothetical host in the placement simulation."""
 
     name: str
     size: str
     zone: str
     node: ApiObject
     offered: Amount
-    """What swarm lets tasks reserve."""
+    """The CPU and memory that swarm allows tasks to reserve on this host."""
     bearable: Amount
-    """What tasks can really have, which swarm does not know."""
+    """The CPU and memory that the host can actually sustain for tasks. Swarm is unaware of it."""
 
     @property
     def is_manager(self) -> bool:
-        """True for a manager."""
+        """True if the host is a swarm manager."""
         return bool(self.node["Spec"]["Role"] == "manager")
 
 
 class Shortage(Exception):
-    """Why hosts are not enough, as a clause. `host` is the one that gets too much."""
+    """Raised when the simulated hosts cannot run all tasks.
+
+    The message is a clause for use in a longer sentence. `host` is the overloaded host, if any.
+    """
 
     def __init__(self, clause: str, host: Host | None = None) -> None:
         super().__init__(clause)
@@ -48,7 +51,7 @@ class Shortage(Exception):
 
 
 class Placement:
-    """The tasks on each host. `places` has the hosts that each service may use."""
+    """A simulated assignment of tasks to hosts. `places` maps services to their eligible hosts."""
 
     def __init__(self, places: Mapping[Need, Sequence[Host]]) -> None:
         self.places = places
@@ -61,7 +64,7 @@ class Placement:
         self._ports: dict[Host, set[views.Port]] = collections.defaultdict(set)
 
     def add(self, need: Need, host: Host) -> None:
-        """Put a task on a host."""
+        """Assign one task of a service to a host and reserve its resources."""
         self.tasks[host].append(need)
         self._totals[host] += 1
         self._counts[need][host] += 1
@@ -69,7 +72,7 @@ class Placement:
         self._ports[host] |= need.ports
 
     def remove_last(self, host: Host) -> None:
-        """Take the newest task from a host."""
+        """Remove the most recently added task from a host and release its resources."""
         need = self.tasks[host].pop()
         self._totals[host] -= 1
         self._counts[need][host] -= 1
@@ -81,15 +84,15 @@ class Placement:
         self._ports[host] -= need.ports
 
     def choose(self, need: Need, hosts: Sequence[Host]) -> Host | None:
-        """Return the host for one more task, or None if placement rules allow none.
+        """Pick the host for a service's next task, or return None if placement rules allow no host.
 
-        Raise a `Shortage` if processors or memory are lacking.
+        Raise `Shortage` if there is not enough CPU or memory.
         """
         counts = self._counts[need]
-        # Two stable sorts are several times faster than one with a key of our own.
+        # Two stable sorts are several times faster than one sort with a custom key function.
         ranked = sorted(hosts, key=self._totals.__getitem__)
         ranked.sort(key=counts.__getitem__)
-        # With preferences, swarm first evens out the tasks among the values of labels.
+        # With placement preferences, swarm first spreads tasks evenly across label values.
         if need.service.preferences:
             groups = {host: _list_groups(need, host) for host in hosts}
             in_group: collections.Counter[tuple[str, ...]] = collections.Counter()
@@ -116,7 +119,7 @@ class Placement:
         return None
 
     def start(self, need: Need) -> None:
-        """Place all tasks of a service. Raise a `Shortage`."""
+        """Place all tasks of a service, or raise `Shortage` if a task cannot be placed."""
         hosts = self.places[need]
         if need.tasks is None and hosts:
             choices: list[Sequence[Host]] = [[host] for host in hosts]
@@ -129,7 +132,7 @@ class Placement:
             self.add(need, host)
 
     def try_update(self, need: Need) -> None:
-        """Raise a `Shortage` if a start-first update finds no room for its new task."""
+        """Raise `Shortage` if there is no capacity for the extra task of a start-first update."""
         hosts = self.places[need]
         if need.tasks is None:
             for host in hosts:
@@ -138,9 +141,9 @@ class Placement:
             self.choose(need, hosts)
 
     def try_loss(self, lost: Collection[Host], tied: Collection[Need]) -> None:
-        """Raise a `Shortage` if the tasks of some hosts cannot run on the others.
+        """Raise `Shortage` if the tasks of the `lost` hosts cannot move to the remaining hosts.
 
-        Services in `tied` may be left without a host that their rules allow.
+        For services in `tied`, it is acceptable that placement rules allow no remaining host.
         """
         added = []
         for need in [need for host in lost for need in self.tasks[host]]:
@@ -160,7 +163,7 @@ class Placement:
             self.remove_last(host)
 
     def _add_up(self, need: Need, host: Host) -> Amount:
-        """Return what is reserved on a host with one more task."""
+        """Return a host's total reserved CPU and memory if one task of the service were added."""
         nano_cpus, memory = self._reserved.get(host, (0, 0))
         return Amount(nano_cpus + need.amount.nano_cpus, memory + need.amount.memory)
 
@@ -173,7 +176,10 @@ def _make_refusal(need: Need) -> Shortage:
 
 
 def _list_groups(need: Need, host: Host) -> list[tuple[str, ...]]:
-    """List the groups that a service's preferences put a host in, the widest first."""
+    """List a host's group for each of a service's spread preferences, outermost group first.
+
+    A group is identified by the host's values for the labels that the preferences name.
+    """
     node = NodeFacts(host.node)
     labels = {"node": node.labels, "engine": node.engine_labels}
     groups = []
@@ -186,9 +192,9 @@ def _list_groups(need: Need, host: Host) -> list[tuple[str, ...]]:
 
 
 def list_places(needs: Sequence[Need], hosts: Sequence[Host]) -> dict[Need, list[Host]]:
-    """List the hosts that each service may use."""
+    """Map each service to the active hosts that satisfy its placement rules."""
     active = [host for host in hosts if host.node["Spec"]["Availability"] == "active"]
-    # Most services have the same few rules.
+    # Cache the result, because most services share the same few placement rules.
     by_rules: dict[str, list[Host]] = {}
     places = {}
     for need in needs:
@@ -208,21 +214,21 @@ def find_shortage(
     losses: Mapping[str, Collection[Host]],
     tied: Collection[Need],
 ) -> Shortage | None:
-    """Return why hosts are not enough for all tasks, for updates, or after a loss.
+    """Simulate startup, host failures and updates, and return the first capacity shortage or None.
 
-    `losses` has the hosts that may be lost together, by the name of the host or zone.
+    `losses` maps the name of a host or zone to the hosts that would fail together.
     """
     tasks = sum(need.tasks or len(hosts) for need, hosts in places.items())
     rounds = _TASKS_IN_ALL_ROUNDS // max(tasks, 1)
     hosts = list(dict.fromkeys(host for own in places.values() for host in own))
 
-    # The same swarm always gets the same answer.
+    # A fixed seed makes the result reproducible.
     chance = random.Random(0)
     for _ in range(min(max(rounds, _FEWEST_ROUNDS), _MOST_ROUNDS)):
         chance.shuffle(hosts)
         ranks = {host: rank for rank, host in enumerate(hosts)}
         needs = chance.sample(list(places), len(places))
-        # A global service is on a new host before any other.
+        # On a new host, global services start before all other services.
         needs.sort(key=lambda need: need.tasks is not None)
         placement = Placement(
             {need: sorted(places[need], key=ranks.__getitem__) for need in needs}

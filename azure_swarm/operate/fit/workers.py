@@ -1,6 +1,6 @@
-"""Tries numbers and sizes of workers, and finds the cheapest that are enough. Pure.
+"""Finds the cheapest worker count and VM size that can run all services, without I/O.
 
-The managers stay as they are.
+The search does not vary the managers.
 """
 
 import collections
@@ -15,26 +15,26 @@ from azure_swarm.boot import host_names
 from azure_swarm.engine_api import ApiObject, judgement, nodes
 from azure_swarm.operate.fit import needs, scheduler
 
-# The most that the setting takes.
+# The maximum value of the `workers` setting.
 _MOST_WORKERS = 1000
-# The kernel keeps the rest of a machine's memory, and swarm does not see it.
+# The fraction of a VM's memory that swarm sees. The kernel reserves the rest.
 _VISIBLE_MEMORY = 0.95
 _SYSTEM_MEMORY = 512 * needs.MIB
 
 
 @dataclasses.dataclass(frozen=True)
 class Offer:
-    """Workers of one size that are enough."""
+    """A worker count and VM size that can run all services, with the monthly cost."""
 
     size: str
     count: int
     month: float | None
     spares_managers: bool
-    """True if they are enough only when services keep off the managers."""
+    """True if these workers are sufficient only when services are kept off the managers."""
 
 
 class Fleet:
-    """Today's hosts, and other workers in their place."""
+    """The current hosts, and a factory for hypothetical workers to compare them with."""
 
     def __init__(
         self,
@@ -43,7 +43,7 @@ class Fleet:
         zones: Sequence[str],
         prices: Mapping[str, Any],
     ) -> None:
-        """`machines` has the virtual machines by the names of their hosts."""
+        """Match swarm nodes to their VMs. `machines` maps hostnames to VM resources."""
         self.zones = zones
         self.prices = prices
         self._machines: dict[str, arm.Resource] = {}
@@ -65,14 +65,14 @@ class Fleet:
                 "The state has none of the swarm's managers as a machine: "
                 f"'{hints.current().make('doctor')}' says why."
             )
-        # New workers are like a host of the most common size.
+        # Hypothetical workers are modelled on a current host of the most common size.
         models = self.workers or self.managers
         size = collections.Counter(host.size for host in models).most_common()[0][0]
         self.model = next(host for host in models if host.size == size)
 
     @property
     def last_named(self) -> scheduler.Host | None:
-        """The last worker that must stay, since it has labels or is drained."""
+        """The highest-numbered worker that must be kept because it has labels or is drained."""
         for host in reversed(self.workers):
             spec = host.node["Spec"]
             if spec.get("Labels") or spec["Availability"] != "active":
@@ -80,13 +80,13 @@ class Fleet:
         return None
 
     def find_price(self, size: str) -> float | None:
-        """Return what a worker of a size costs a month with its disk, or None."""
+        """Return the monthly price of a worker of this VM size with its disk; None if unknown."""
         return costs.find_machine_price(
             self._machines[self.model.name], size, self.prices
         )
 
     def list_sizes(self) -> list[str]:
-        """List the sizes that have a price, and take today's images and disks."""
+        """List the VM sizes with a known price that fit the current architecture and disk type."""
         disk = self._machines[self.model.name].inputs["storageProfile"]["osDisk"]
         disk_type = disk["managedDisk"]["storageAccountType"]
         return [
@@ -99,7 +99,7 @@ class Fleet:
         ]
 
     def make_node(self, name: str) -> ApiObject:
-        """Return the node of a worker that does not exist yet."""
+        """Return a Docker node object for a hypothetical worker."""
         return {
             "ID": name,
             "Spec": {"Role": "worker", "Availability": "active"},
@@ -107,8 +107,8 @@ class Fleet:
         }
 
     def make_workers(self, size: str, count: int) -> list[scheduler.Host]:
-        """Return the workers that these settings would give."""
-        # Imported here, since it loads Pulumi, and every command would wait for that.
+        """Return the simulated workers for a given VM size and worker count."""
+        # Imported here because it loads Pulumi, which would slow the start of every command.
         from azure_swarm.components.host import plans
 
         workers = []
@@ -120,13 +120,16 @@ class Fleet:
 
 
 def _get_index(name: str) -> int:
-    """Return 10 for worker-10."""
+    """Return the numeric suffix of a host name, such as 10 for worker-10, or 0 without a suffix."""
     digits = name.rpartition("-")[2]
     return int(digits) if digits.isdecimal() else 0
 
 
 def _make_host(name: str, size: str, zone: str, node: ApiObject) -> scheduler.Host:
-    """Return a host of a size. If the size is unknown, its node says what it has."""
+    """Return a simulated host with the CPU and memory of a VM size.
+
+    If the size is unknown, use the resources that the swarm node reports.
+    """
     if capacity := sizes.find_capacity(size):
         nano_cpus = capacity.cpus * needs.NANO
         memory = capacity.memory * _VISIBLE_MEMORY
@@ -138,26 +141,26 @@ def _make_host(name: str, size: str, zone: str, node: ApiObject) -> scheduler.Ho
     offered = needs.Amount(round(nano_cpus), round(memory))
     bearable = needs.Amount(
         round(nano_cpus * sizes.get_base_share(size)),
-        # On a full host, the system may take the tasks' margin, but no more.
+        # On a full host, the operating system may use the tasks' headroom, but no more.
         round((memory - _SYSTEM_MEMORY) * (1 + needs.MARGIN)),
     )
     return scheduler.Host(name, size, zone, node, offered, bearable)
 
 
 class Search:
-    """Finds workers for the needs of all services."""
+    """Searches for worker counts and VM sizes that meet the requirements of all services."""
 
     def __init__(self, fleet: Fleet, all_needs: Sequence[needs.Need]) -> None:
         self.fleet = fleet
         self.places = scheduler.list_places(all_needs, fleet.managers + fleet.workers)
-        """The hosts that each service may use today."""
+        """The current hosts on which each service is allowed to run."""
         new_node = fleet.make_node("worker")
         self.tied = {
             need
             for need in all_needs
             if not judgement.suits(need.service.source, new_node)
         }
-        """The services that more workers would not help."""
+        """The services whose placement rules exclude a new worker, so more workers cannot help."""
         self.needs = [
             need
             for need in all_needs
@@ -166,7 +169,7 @@ class Search:
 
         named = fleet.last_named
         self.fewest = _get_index(named.name) + 1 if named else 0
-        # With a worker for each task in each zone, more cannot help.
+        # Upper bound: once every zone has a worker for each task, more workers cannot help.
         tasks = sum(need.tasks or 0 for need in self.needs)
         plenty = (tasks + 2) * max(len(fleet.zones), 1) + len(fleet.workers)
         self.most = min(plenty, _MOST_WORKERS)
@@ -176,9 +179,9 @@ class Search:
         workers: Sequence[scheduler.Host],
         spared: Sequence[scheduler.Host] = (),
     ) -> scheduler.Shortage | None:
-        """Return why some workers are not enough.
+        """Return why the managers and these workers are insufficient, or None if they suffice.
 
-        The hosts in `spared` run only global services, and those that are tied.
+        The hosts in `spared` run only global services and services that are tied to specific hosts.
         """
         hosts = [*self.fleet.managers, *workers]
         losses = {host.name: {host} for host in hosts}
@@ -186,7 +189,7 @@ class Search:
             if host.zone and len(self.fleet.zones) > 1:
                 losses.setdefault(f"zone {host.zone}", set()).add(host)
 
-        # While there are workers, the load balancer sends nothing to managers.
+        # If the stack has workers, the load balancer does not send traffic to managers.
         active = {
             host for host in workers if host.node["Spec"]["Availability"] == "active"
         }
@@ -204,7 +207,7 @@ class Search:
         return scheduler.find_shortage(places, losses, self.tied)
 
     def find_offer(self, size: str, count: int) -> Offer | None:
-        """Return these workers as an offer, or None if they are not enough."""
+        """Return a priced `Offer` for `count` workers of a VM size; None if they do not suffice."""
         workers = self.fleet.make_workers(size, count)
         if not self._adds_up([*self.fleet.managers, *workers]):
             return None
@@ -222,7 +225,7 @@ class Search:
         return Offer(size, count, month, spares_managers)
 
     def _adds_up(self, hosts: Sequence[scheduler.Host]) -> bool:
-        """False if hosts are too small even together, which saves the simulation."""
+        """False if the hosts' combined CPU or memory is too small, so no simulation is needed."""
         nano_cpus = sum(host.bearable.nano_cpus for host in hosts)
         memory = sum(host.offered.memory for host in hosts)
         for need in self.needs:
@@ -231,12 +234,12 @@ class Search:
         return nano_cpus >= 0 and memory >= 0
 
     def find_fewest(self, size: str, most: int = _MOST_WORKERS) -> Offer | None:
-        """Return the fewest workers of a size that are enough, up to `most`."""
+        """Return the offer with the fewest sufficient workers of a VM size; None beyond `most`."""
         most = min(most, self.most)
         if most < self.fewest:
             return None
 
-        # Double the number until it is enough, and then halve the distance.
+        # Double the count until it is sufficient, then use binary search.
         too_few = self.fewest - 1
         count = self.fewest
         while not (offer := self.find_offer(size, count)):
@@ -253,19 +256,19 @@ class Search:
         return offer
 
     def list_candidates(self) -> list[str]:
-        """List the sizes to try, those with most processors first."""
+        """List the VM sizes to try, in descending order of sustained CPU capacity."""
         for need in self.needs:
-            # Other sizes would lack the GPUs.
+            # Other sizes would not have the GPUs that the service reserves.
             if need.service.reservations.get("GenericResources"):
                 return []
         return sorted(self.fleet.list_sizes(), key=_get_room, reverse=True)
 
     def find_cheapest(self, known: Offer | None) -> Offer | None:
-        """Return the cheapest offer; `known` is one to beat."""
+        """Return the cheapest sufficient worker configuration, or `known` if nothing is cheaper."""
         cheapest = known
         too_little_memory = 0.0
         for size in self.list_candidates():
-            # If no number of one size is enough, only more memory can help.
+            # If a size is insufficient at any count, only a size with more memory can help.
             _, memory = _get_room(size)
             if cheapest is None and memory <= too_little_memory:
                 continue
