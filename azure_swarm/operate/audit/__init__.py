@@ -1,8 +1,8 @@
 """Checks every node against the rules of docker-bench-security, for `audit`.
 
-Open docker_bench.py first: it has the rules. This module collects the hosts' reports,
-applies the rules and writes the result. Rules that are meant to fail are in
-accepted.yaml, with the reason. Every other failure is a finding.
+Start with docker_bench.py, which defines the rules. This module collects the hosts' reports,
+applies the rules and formats the result. accepted.yaml lists the rules that are expected to fail,
+with the reasons. Every other failure is reported as a finding.
 """
 
 import asyncio
@@ -25,9 +25,9 @@ _SECONDS = 120.0
 
 @dataclasses.dataclass(frozen=True)
 class Accepted:
-    """Rules that are meant to fail, and why.
+    """An entry of accepted.yaml: audit rules that are expected to fail, and the reason.
 
-    The message of every failing host must contain `failure`.
+    The entry applies only if the message of every failing host contains the text `failure`.
     """
 
     rules: tuple[str, ...]
@@ -37,9 +37,10 @@ class Accepted:
 
 @dataclasses.dataclass(frozen=True)
 class Row:
-    """The result of a rule on all nodes.
+    """The combined result of one audit rule across all nodes.
 
-    `failures` and `notes` are by host; `why` is the reason if it is accepted.
+    `failures` and `notes` map host names to messages. `why` is the reason for accepting the
+    failure, if it is accepted.
     """
 
     rule: str
@@ -51,12 +52,12 @@ class Row:
 
     @property
     def result(self) -> str:
-        """Return the word for the table."""
+        """Return the value of the RESULT column: pass, fail, info or accepted."""
         return "accepted" if self.why else self.verdict.value
 
 
 def read_accepted(cloud: str, file: pathlib.Path = _ACCEPTED) -> list[Accepted]:
-    """Return what is accepted in a cloud (`sandbox` or `azure`)."""
+    """Read the accepted rule failures that apply to a cloud (`sandbox` or `azure`)."""
     entries = yaml.safe_load(file.read_text(encoding="utf-8"))
     return [
         Accepted(
@@ -70,9 +71,9 @@ def read_accepted(cloud: str, file: pathlib.Path = _ACCEPTED) -> list[Accepted]:
 
 
 async def collect(hosts: Hosts, names: Iterable[str]) -> list[Host]:
-    """Return the reports of all hosts.
+    """Run the audit script on the named hosts and return their reports.
 
-    Raise a `HostUnreachable` if one is missing: a partial audit could mislead.
+    Raise `HostUnreachable` if any report is missing, because a partial audit could mislead.
     """
     command = inspection.make_script_command("audit")
 
@@ -139,7 +140,7 @@ def list_outdated(
     rows: Sequence[Row],
     accepted: Sequence[Accepted],
 ) -> list[str]:
-    """List the rules that are accepted although they do not fail."""
+    """List the rules that are marked as accepted failures but no longer fail."""
     failing = {row.rule for row in rows if row.failures}
     return sorted({rule for entry in accepted for rule in entry.rules} - failing)
 
@@ -154,7 +155,7 @@ def make_text(
     rows: Sequence[Row],
     outdated: Sequence[str],
 ) -> str:
-    """Return a table of all rules, then the failures and the outdated acceptances."""
+    """Format the audit: all rules, failure details, and accepted rules that no longer fail."""
     table = [[row.rule, row.result, row.title] for row in rows]
     parts = [messages.make_table(["RULE", "RESULT", "TITLE"], table)]
 

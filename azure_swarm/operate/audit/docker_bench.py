@@ -1,7 +1,7 @@
-"""The rules of docker-bench-security 1.6, applied to a host's report. Pure.
+"""Applies the rules of docker-bench-security 1.6 to a host's report, without I/O.
 
-Each `_check_` function covers one of the sections 1, 2, 3, 5 and 7, and yields the
-number, the title and the outcome of every rule in it.
+Each `_check_` function covers one section of the benchmark (1, 2, 3, 5 or 7), and yields the
+number, title and outcome of every rule in that section.
 """
 
 import dataclasses
@@ -15,7 +15,7 @@ Plain = Mapping[str, Any]
 Results = Iterator[tuple[str, str, "Outcome"]]
 
 _TRUSTED_USERS = ("root", "azureuser")
-# Parts of the rules that keep containers from the hosts
+# Fragments of the iptables rules that block containers from reaching the hosts
 # (azure_swarm/boot/files/hardening/container-firewall.sh).
 _FIREWALL = (
     "-A INPUT -j CONTAINERS",
@@ -45,8 +45,8 @@ _AUDITED = {
     "1.1.17": ("/usr/bin/containerd-shim-runc-v2",),
     "1.1.18": ("/usr/bin/runc",),
 }
-# The numbers of the rules for owner and mode, the file, its expected owner, and its
-# most permissive mode.
+# Each row: ownership rule number, permission rule number, path, expected owner, and the most
+# permissive mode allowed.
 _FILES = (
     ("3.1", "3.2", "/lib/systemd/system/docker.service", "root:root", 0o644),
     ("3.3", "3.4", "/lib/systemd/system/docker.socket", "root:root", 0o644),
@@ -65,7 +65,7 @@ _TLS = {
     "3.13": "The TLS server key is owned by root",
     "3.14": "The TLS server key has mode 400",
 }
-# Rules that every container must keep; `_find_problems` has the conditions.
+# Rules that every container must pass. `_find_problems` implements the conditions.
 _CONTAINERS = {
     "5.2": "AppArmor confines containers",
     "5.4": "No capability is added",
@@ -97,9 +97,9 @@ _SYSTEM_FOLDERS = ("/", "/boot", "/dev", "/etc", "/lib", "/proc", "/sys", "/usr"
 
 
 class Verdict(enum.Enum):
-    """The result of a rule on a host.
+    """The result of an audit rule on a host.
 
-    INFO means that the rule does not apply, or that people must judge.
+    INFO means that the rule does not apply or needs manual review.
     """
 
     PASS = "pass"
@@ -109,7 +109,7 @@ class Verdict(enum.Enum):
 
 @dataclasses.dataclass(frozen=True)
 class Outcome:
-    """A verdict and its reason."""
+    """An audit rule's verdict on one host, with an explanation."""
 
     verdict: Verdict
     text: str = ""
@@ -117,19 +117,19 @@ class Outcome:
 
 @dataclasses.dataclass(frozen=True)
 class Host:
-    """A host, and the report of `azure_swarm/operate/hosts/host_script.py` about it."""
+    """A host's name and its audit report from `azure_swarm/operate/hosts/host_script.py`."""
 
     name: str
     report: Plain
 
     @property
     def info(self) -> Plain:
-        """Return the engine's description of itself (`GET /info`)."""
+        """Return the Docker engine's system information (`GET /info`)."""
         return self.report["info"] or {}
 
     @property
     def swarm(self) -> Plain:
-        """Return the engine's part in a swarm."""
+        """Return the swarm membership section of the Docker engine's system information."""
         return self.info.get("Swarm") or {}
 
 
@@ -156,7 +156,7 @@ def _inform(text: str) -> Outcome:
 
 
 def _check_host(host: Host) -> Results:
-    """Section 1: the host's configuration."""
+    """Check section 1 of the benchmark: host configuration."""
     users = host.report["docker_users"]
     strangers = [user for user in users if user not in _TRUSTED_USERS]
     partition = "/var/lib/docker" in host.report["mounts"]
@@ -187,7 +187,7 @@ def _check_host(host: Host) -> Results:
 
 
 def _judge_auditing(host: Host, paths: Sequence[str]) -> Outcome:
-    """Judge whether the kernel audits every one of these paths that exists."""
+    """Check that the kernel has an audit rule for each of these paths that exists on the host."""
     existing = [path for path in paths if path in host.report["files"]]
     if not existing:
         return _inform(f"{paths[-1]} does not exist")
@@ -208,7 +208,7 @@ def _judge_auditing(host: Host, paths: Sequence[str]) -> Outcome:
 
 
 def _check_files(host: Host) -> Results:
-    """Section 3: the owners and modes of the engine's files."""
+    """Check section 3 of the benchmark: ownership and permissions of Docker's files."""
     files = host.report["files"]
     for owner_number, mode_number, path, expected_owner, most in _FILES:
         if path in files:
@@ -246,7 +246,7 @@ def _check_files(host: Host) -> Results:
 
 
 def _check_engine(host: Host) -> Results:
-    """Section 2: the engine's configuration."""
+    """Check section 2 of the benchmark: Docker daemon configuration."""
     daemon = host.report["daemon"]
     arguments = host.report["arguments"]
     info = host.info
@@ -259,7 +259,7 @@ def _check_engine(host: Host) -> Results:
     addresses = [*daemon.get("hosts", ()), *arguments]
     ports = [address for address in addresses if address.startswith("tcp")]
     plugins = info.get("Plugins") or {}
-    # Swarm mode excludes live restore. Accept that, as docker-bench-security does.
+    # Live restore is incompatible with swarm mode. Accept that, as docker-bench-security does.
     in_swarm = host.swarm.get("LocalNodeState") == "active"
     restores = info.get("LiveRestoreEnabled") or in_swarm
 
@@ -349,7 +349,7 @@ def _check_engine(host: Host) -> Results:
 
 
 def _check_containers(host: Host) -> Results:
-    """Section 5: the running containers."""
+    """Check section 5 of the benchmark: running containers."""
     containers = host.report["containers"]
     services = host.report["services"] or ()
 
@@ -383,8 +383,8 @@ def _check_containers(host: Host) -> Results:
     open_ports = ", ".join(sorted(ports)) or "no port is open"
     yield "5.9", "Only needed ports are open", _inform(open_ports)
 
-    # The swarm restarts tasks, not the engine, so the policies of services count. Only
-    # managers list services.
+    # Tasks are restarted by the swarm rather than the engine, so check the services' restart
+    # policies. Only managers can list services.
     endless = []
     for service in map(Service, services):
         if service.restart_policy.get("MaxAttempts") != 5:
@@ -415,7 +415,10 @@ def _check_containers(host: Host) -> Results:
 
 
 def _name(container: Plain) -> str:
-    """Return the container's service, because tasks come and go, or its own name."""
+    """Return the name of the container's service, or the container's name if it has no service.
+
+    The service name is preferred because tasks are short-lived.
+    """
     labels = container["Config"].get("Labels") or {}
     service = labels.get("com.docker.swarm.service.name")
     return str(service or container["Name"].lstrip("/"))
@@ -427,7 +430,7 @@ def _list_ports(container: Plain) -> list[Plain]:
 
 
 def _find_problems(container: Plain, host: Host) -> dict[str, object]:
-    """Return what is wrong with a container by rule; a false value means nothing."""
+    """Return a container's violations by rule number. A falsy value means that the rule passes."""
     settings = container["HostConfig"]
     options = settings.get("SecurityOpt") or ()
     processes = host.report["processes"].get(container["Id"], ())
@@ -485,7 +488,7 @@ def _find_problems(container: Plain, host: Host) -> dict[str, object]:
 
 
 def _check_swarm(host: Host) -> Results:
-    """Section 7: the swarm's configuration."""
+    """Check section 7 of the benchmark: swarm configuration."""
     titles = {
         "7.1": "There are no more managers than needed",
         "7.2": "The swarm listens on one address",
