@@ -1,1 +1,1 @@
-"""The page of `make page`: what status, doctor and cost know, and the last `up`."""
+"""The dashboard of the `page` command: status, `doctor` findings, costs and the last `up`."""

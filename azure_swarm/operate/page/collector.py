@@ -1,4 +1,4 @@
-"""Keeps the view of the page up to date, from Pulumi's state and from the hosts."""
+"""Keeps the dashboard's data up to date, from Pulumi's state and from the hosts."""
 
 import asyncio
 import contextlib
@@ -19,15 +19,15 @@ from azure_swarm.providers.swarm.transport.hosts import Hosts
 # How often a manager lists the tasks, and how often every host is examined.
 _SWARM_SECONDS = 2.0
 _HOSTS_SECONDS = 10.0
-# How old Pulumi's state may be; an `up` changes it all the time.
+# The maximum age of the cached Pulumi state. It is shorter during `up`, which keeps changing it.
 _STATE_SECONDS = 60.0
 _STATE_SECONDS_DURING_UP = 15.0
-# Browsers read every second.
+# Stop collecting after this long without a read. An open dashboard reads every second.
 _UNREAD_SECONDS = 5.0
 
 
 class Collector:
-    """Keeps a view of the environment up to date while somebody reads it."""
+    """Refreshes the dashboard's data for as long as a browser is reading it."""
 
     def __init__(self, stack: Stack) -> None:
         self._stack = stack
@@ -40,21 +40,21 @@ class Collector:
         self._known_run = view.Run()
 
     def read(self) -> dict[str, Any]:
-        """Return the view."""
+        """Return the current dashboard data, and record that a browser is reading it."""
         self._read_at = time.monotonic()
         run = view.find_run(self._events)
         return {
             "stack": self._stack.name,
             "cloud": self._stack.cloud.name,
             "up": view.read_up(self._events, run),
-            # An `up` changes what is expected. So differences are no cause for worry
-            # until the state that it has left is read.
+            # `up` changes the desired state, so drift is expected until it has ended and Pulumi's
+            # state has been reloaded.
             "settled": not run.is_alive and run == self._known_run,
             **self._environment,
         }
 
     def run(self) -> None:
-        """Collect whenever somebody reads, without end."""
+        """Loop forever, collecting data whenever a browser has the dashboard open."""
         while True:
             if self._is_read():
                 self.collect()
@@ -64,7 +64,7 @@ class Collector:
         return time.monotonic() - self._read_at < _UNREAD_SECONDS
 
     def collect(self) -> None:
-        """Read Pulumi's state, and ask the hosts until it is old or nobody reads."""
+        """Reload Pulumi's state, then poll the hosts until that state is stale or readers leave."""
         run = view.find_run(self._events)
         stack = self._stack
         try:
@@ -74,7 +74,7 @@ class Collector:
             make_view = view.Maker(stack.name, stack.outputs, stack.export)
             stack.connect(lambda hosts: self._follow(hosts, observe, make_view, run))
         except Exception as error:
-            # Whatever it is, the page must not go on showing what was true before.
+            # After any error, the dashboard must not continue to show stale data.
             self._environment = {"error": str(error) or type(error).__name__}
             time.sleep(_SWARM_SECONDS)
 
@@ -85,7 +85,7 @@ class Collector:
         make_view: view.Maker,
         run: view.Run,
     ) -> None:
-        """Keep the view fresh for as long as the state that was read can be trusted."""
+        """Refresh the dashboard's data until the cached Pulumi state is stale or readers leave."""
         seconds = _STATE_SECONDS_DURING_UP if run.is_alive else _STATE_SECONDS
         end = time.monotonic() + seconds
 
@@ -110,8 +110,8 @@ class Collector:
                 observation = pending.result()
                 pending = None
             elif observation.swarm:
-                # A host that does not answer keeps the others waiting, but tasks move
-                # meanwhile.
+                # An unreachable host delays the full inspection. Tasks may move in the meantime, so
+                # refresh them from the manager.
                 with contextlib.suppress(kit.ResourceError):
                     manager = observation.swarm.manager
                     swarm = await inspection.read_swarm(hosts, manager)

@@ -1,4 +1,4 @@
-"""Serves one page and its data, on the loopback address and to this machine alone."""
+"""Serves the dashboard and its data over HTTP, on the loopback address only."""
 
 import base64
 import contextlib
@@ -17,20 +17,20 @@ _PORT = 8090
 _PAGE = pathlib.Path(__file__).with_name("page.html")
 _INLINE_CODE = re.compile(r"<(style|script)>(.*?)</\1>", re.DOTALL)
 _SECONDS = 1.0
-# Sent when there is nothing new: only a write notices that the browser has gone.
+# A keep-alive for when the data is unchanged. Only a write detects a disconnected browser.
 _NOTHING_NEW = b":\n\n"
 
 
 class Server(http.server.ThreadingHTTPServer):
-    """The server of the page. `read` returns what it shows."""
+    """The dashboard's HTTP server. The `read` callback returns the data to display."""
 
     def __init__(self, port: int, read: Callable[[], Any]) -> None:
         super().__init__((_ADDRESS, port), _Handler)
         self.read = read
         self.page = _PAGE.read_bytes()
 
-        # The Content-Security-Policy allows the page's data, and its own style and
-        # script by their hashes.
+        # The Content-Security-Policy allows requests for the dashboard's data, and allows its
+        # inline style and script by their hashes.
         hashes = {}
         for tag, text in _INLINE_CODE.findall(self.page.decode()):
             digest = hashlib.sha256(text.encode()).digest()
@@ -44,12 +44,12 @@ class Server(http.server.ThreadingHTTPServer):
 
     @property
     def url(self) -> str:
-        """Return the address for the browser."""
+        """Return the dashboard's URL."""
         return f"http://{_ADDRESS}:{self.server_port}"
 
 
 def listen(read: Callable[[], Any], port: int = _PORT) -> Server:
-    """Return a server at the usual port, or at another one if that is taken."""
+    """Return a dashboard server that listens on `port`, or on a free port if `port` is in use."""
     try:
         return Server(port, read)
     except OSError:
@@ -60,10 +60,10 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     server: Server
 
     def do_GET(self) -> None:
-        """Answer a request of a browser on this machine."""
+        """Serve the dashboard's HTML or its event stream to a local browser."""
         port = self.server.server_port
-        # A foreign page can point its own name at this address, and read the answers.
-        # Its name is then in this header.
+        # Prevent DNS rebinding: another website could point its hostname at this IP address and
+        # read the responses. The Host header would then contain that hostname.
         is_ours = self.headers.get("Host") in (
             f"{_ADDRESS}:{port}",
             f"localhost:{port}",
@@ -81,7 +81,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
                 self._send(HTTPStatus.NOT_FOUND, "text/plain", b"The only page is /\n")
 
     def _stream(self) -> None:
-        """Send the view whenever it has changed, as server-sent events."""
+        """Send the dashboard's data as a server-sent event whenever it changes."""
         self._send(HTTPStatus.OK, "text/event-stream", b"")
         sent = b""
         while True:
@@ -101,4 +101,4 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def log_message(self, *_arguments: object) -> None:
-        """Log nothing: the terminal shows only the address."""
+        """Suppress request logging, so that the terminal shows only the dashboard's URL."""

@@ -1,4 +1,4 @@
-"""What the page shows, as JSON: status, findings, costs, and the last `up`."""
+"""Builds the dashboard's JSON data: status, findings, costs and the last `up`."""
 
 import dataclasses
 import functools
@@ -16,15 +16,15 @@ from azure_swarm.operate.stack import pulumi_cli, state
 
 @dataclasses.dataclass(frozen=True)
 class Run:
-    """The last `up` from this machine."""
+    """The status of the most recent `up` that was run from this machine."""
 
     is_alive: bool = False
     written: int = 0
-    """When it wrote its last event, in nanoseconds since 1970."""
+    """When `up` last wrote to its event log, in nanoseconds since the Unix epoch."""
 
 
 class Maker:
-    """Makes views from observations of an environment with known outputs and state."""
+    """Builds dashboard data from live observations and a stack's cached outputs and state."""
 
     def __init__(
         self,
@@ -44,9 +44,9 @@ class Maker:
                 self._zones[machine.name] = zone
 
     def __call__(self, observation: Observation) -> dict[str, Any]:
-        """Return the view."""
+        """Return the dashboard data for an observation."""
         findings = doctor.examine(observation)
-        # The readiness answers that the load balancer gets, by host and port.
+        # The readiness responses that the load balancer receives, by host and port.
         balancer = {name: host.ports for name, host in observation.targets.items()}
         return {
             "time": observation.now,
@@ -63,9 +63,9 @@ def _list_costs(
     resources: Sequence[arm.Resource],
     machines: Sequence[arm.Resource],
 ) -> dict[str, Any] | None:
-    """Return the monthly costs of all resources, and of each machine.
+    """Return the total monthly cost of all resources, and the cost of each VM.
 
-    None if something has no price.
+    Return None if any price is unknown.
     """
     prices = settings_files.read_prices(pathlib.Path.cwd())
 
@@ -88,16 +88,16 @@ def _list_costs(
 
 
 def find_run(events: pathlib.Path) -> Run:
-    """Return the run that has written this event log."""
+    """Return the status of the `up` that wrote an event log; an empty `Run` if there is no log."""
     if not events.exists():
         return Run()
     return Run(pulumi_cli.is_running(events), events.stat().st_mtime_ns)
 
 
 def read_up(events: pathlib.Path, run: Run) -> dict[str, Any] | None:
-    """Return what the last `up` has changed, what it waits for, and its errors.
+    """Return the changes, pending steps and errors of the most recent `up`.
 
-    Return None if there was no `up` from this machine.
+    Return None if `up` has not been run from this machine.
     """
     if not run.written:
         return None
@@ -114,15 +114,15 @@ def read_up(events: pathlib.Path, run: Run) -> dict[str, Any] | None:
 
 @functools.lru_cache(maxsize=1)
 def _read_report(events: pathlib.Path, _run: Run) -> pulumi_cli.Report:
-    """Read an event log only once for each change.
+    """Parse Pulumi's event log, caching the result until the log changes.
 
-    It has megabytes, and browsers ask every second.
+    The log is megabytes in size, and the dashboard requests it every second.
     """
     return pulumi_cli.read_report(events)
 
 
 def _describe(event: pulumi_cli.Step | pulumi_cli.Error) -> dict[str, str]:
-    """Return a message with its resource's name and type: worker-0, SwarmNode."""
+    """Return an event's message with its resource's name and type, such as worker-0, SwarmNode."""
     rest, _, name = event.urn.rpartition("::")
     return {
         "name": name,
