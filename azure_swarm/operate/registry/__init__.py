@@ -1,1 +1,1 @@
-"""What the private registry holds, and what of it may be deleted."""
+"""Lists the private registry's contents and decides which images `clean-registry` may delete."""

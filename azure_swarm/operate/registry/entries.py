@@ -1,4 +1,4 @@
-"""What a manifest in a registry is, and what it belongs to; pure."""
+"""Classifies registry manifests and finds the other manifests that they refer to, without I/O."""
 
 import dataclasses
 import datetime
@@ -11,9 +11,9 @@ from typing import Any
 from azure_swarm.providers.swarm.transport import image_registry
 
 DELETING = "deleting-"
-"""Begins the tag by which the next run finds what an interrupted one has left."""
+"""The tag prefix for manifests about to be deleted, so that an interrupted cleanup can resume."""
 
-# The tags of cosign, which may have a prefix, and the tag of a list of referrers.
+# Matches cosign's tags, which may have a prefix, and the tag of an OCI referrers list.
 _ATTACHED = re.compile(r".*sha256-([0-9a-f]{64})(\.\w+)?")
 _IMAGE_CONFIGS = (
     "application/vnd.oci.image.config.v1+json",
@@ -25,12 +25,12 @@ _IMAGE_LAYERS = (
 )
 _PREDICATE = "dev.sigstore.bundle.predicateType"
 _SIGNING = "https://sigstore.dev/cosign/sign/v1"
-# Reproducible builds write the year 1, 1970 or 1980.
+# Reproducible builds use a placeholder creation date in the year 1, 1970 or 1980.
 _FIRST_YEAR = 1990
 
 
 class Kind(enum.StrEnum):
-    """What a manifest describes. Each value takes an s in the plural."""
+    """The type of content that a manifest describes. Each value is pluralized by appending "s"."""
 
     IMAGE = "image"
     LIST = "manifest list"
@@ -40,7 +40,7 @@ class Kind(enum.StrEnum):
     ARTIFACT = "artifact"
 
 
-# Words in the media types of artifacts.
+# Maps substrings of an artifact's media types to its kind.
 _KINDS = {
     "simplesigning": Kind.SIGNATURE,
     "notary.signature": Kind.SIGNATURE,
@@ -69,7 +69,10 @@ class Entry:
 
     @property
     def kind(self) -> Kind:
-        """What it is. Signatures pose as images, but their layers have other types."""
+        """The type of content that the manifest describes, such as an image or a signature.
+
+        Signatures look like images, but their layers have different media types.
+        """
         if "manifests" in self._fields:
             return Kind.LIST
         if self._is_image():
@@ -87,28 +90,28 @@ class Entry:
 
     @property
     def parts(self) -> list[str]:
-        """The digests in a list."""
+        """The digests of a manifest list's child manifests; empty for other manifests."""
         return [part["digest"] for part in self._fields.get("manifests") or ()]
 
     @property
     def subject(self) -> str | None:
-        """The digest that the manifest itself says it is about."""
+        """The digest in the manifest's OCI `subject` field, or None if there is no subject."""
         subject: dict[str, str] = self._fields.get("subject") or {}
         return subject.get("digest")
 
     @property
     def owners(self) -> set[str]:
-        """The digests that it is attached to, by its subject or its tags."""
+        """The digests of the manifests that this artifact is attached to, by subject or tag."""
         owners = {self.subject} if self.subject else set()
         for tag in self.tags:
             if attached := _ATTACHED.fullmatch(tag):
                 owners.add(f"sha256:{attached[1]}")
-        # Some mirrors tag everything with its own digest.
+        # Some mirrors tag every manifest with its own digest.
         return owners - {self.digest}
 
     @property
     def is_named(self) -> bool:
-        """True if somebody gave it a tag of its own."""
+        """True if the manifest has a regular tag, not just attachment tags or a deletion marker."""
         return any(
             not _ATTACHED.fullmatch(tag) and not tag.startswith(DELETING)
             for tag in self.tags
@@ -116,12 +119,12 @@ class Entry:
 
     @property
     def is_marked(self) -> bool:
-        """True if an earlier run was about to delete it."""
+        """True if an earlier cleanup tagged this manifest for deletion."""
         return any(tag.startswith(DELETING) for tag in self.tags)
 
     @property
     def built(self) -> datetime.datetime | None:
-        """When an image was built, or None if it has no real date."""
+        """The image's build time, or None if the date is missing, invalid or a placeholder."""
         try:
             built = datetime.datetime.fromisoformat(json.loads(self.config)["created"])
         except (ValueError, KeyError, TypeError):

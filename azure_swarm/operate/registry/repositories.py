@@ -1,4 +1,4 @@
-"""Reads the entries of a repository, and deletes entries."""
+"""Lists and deletes the manifests in a registry's repositories."""
 
 import functools
 import http
@@ -12,12 +12,16 @@ def list_entries(
     repository: image_registry.Repository,
     needed: Iterable[str],
 ) -> list[entries.Entry]:
-    """List what a repository lists, the needed digests that it has, and their parts."""
+    """List a repository's manifests, including the children of manifest lists.
+
+    If the registry can only list tags, also look up the digests in `needed`.
+    """
     listed = image_registry.repeat(repository.list_images)
     if any(":" in reference for reference in listed):
         references = image_registry.repeat(repository.list_tags) + listed
     else:
-        # It lists only tags. A list that runs may have lost its tag, and share its parts.
+        # This registry lists only tags. A manifest list that is in use may have lost its tag, and
+        # may share child manifests with other lists.
         references = listed + sorted(needed)
 
     found: dict[str, entries.Entry] = {}
@@ -32,7 +36,7 @@ def list_entries(
         entry = found.setdefault(entry.digest, entry)
         if reference != entry.digest:
             entry.tags.add(reference)
-        # The loop goes on to these.
+        # Extend the list during iteration, so that the loop also visits the child manifests.
         references.extend(entry.parts)
 
     for entry in found.values():
@@ -46,8 +50,12 @@ def delete_entries(
     repositories: Mapping[str, image_registry.Repository],
     doomed: Sequence[entries.Entry],
 ) -> None:
-    """Delete entries in their order. After an interruption, the rest can still be found."""
-    # Once its list is gone, only a tag leads to a part.
+    """Delete manifests in the given order.
+
+    Untagged child manifests are tagged first, so that they can still be found after an
+    interruption.
+    """
+    # Once its manifest list is deleted, a child manifest can only be found by a tag.
     parts = {part for entry in doomed for part in entry.parts}
     for entry in doomed:
         if entry.digest in parts and not entry.tags:
@@ -66,7 +74,8 @@ def _find_manifest(
     try:
         return repository.find_manifest(reference)
     except image_registry.RegistryError as error:
-        # States and build caches also name blobs. For those, distribution 2 answers 500.
+        # Pulumi states and build caches also contain blob digests. Distribution 2 responds with
+        # HTTP 500 when a blob is requested as a manifest.
         is_failure = error.status == http.HTTPStatus.INTERNAL_SERVER_ERROR
         if is_failure and ":" in reference and repository.has_blob(reference):
             return None
@@ -89,6 +98,6 @@ def _mark(repository: image_registry.Repository, entry: entries.Entry) -> None:
     try:
         repository.put_manifest(entry.manifest, tag)
     except image_registry.RegistryError as error:
-        # An image that has lost a layer can get no tag, but it can be deleted.
+        # An image with a missing layer cannot be tagged, but it can still be deleted.
         if error.status != http.HTTPStatus.BAD_REQUEST:
             raise

@@ -1,7 +1,7 @@
-"""Decides what a registry loses, and in which order; pure.
+"""Decides which manifests to delete from a registry, and in which order, without I/O.
 
-It decides by digest, for all repositories at once: a signature may live in another
-repository than its image. docs/adr/images.md has the reasons for the rules.
+Decisions are made by digest across all repositories, because a signature may be stored in a
+different repository from its image. docs/adr/images.md explains the rules.
 """
 
 import collections
@@ -16,23 +16,23 @@ _Links = Mapping[str, set[str]]
 
 @dataclasses.dataclass(frozen=True)
 class Deletion:
-    """An entry that goes."""
+    """A manifest that is planned for deletion."""
 
     entry: entries.Entry
     built: datetime.datetime | None
     owners: set[str]
-    """The digests that it is attached to, or else the lists that it is in."""
+    """The digests that this manifest is attached to, or else the manifest lists that contain it."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Plan:
-    """What goes, in a safe order, and what stays only because of a doubt."""
+    """The manifests to delete, in a safe order, and counts of manifests kept as a precaution."""
 
     deletions: list[Deletion]
     undated: int
-    """The number of images without a real date. A list counts as one."""
+    """The number of images kept because they have no build date. A manifest list counts once."""
     unattached: int
-    """The number of artifacts that belong to no image here."""
+    """The number of artifacts kept because they do not belong to an image in this registry."""
 
 
 def make_plan(
@@ -40,10 +40,15 @@ def make_plan(
     needed: Iterable[str],
     limit: datetime.datetime,
 ) -> Plan:
-    """Plan to delete what is neither needed nor built since a moment, nor belongs to such."""
+    """Plan the deletion of images that are not in `needed` and were built before `limit`.
+
+    The child manifests and attachments of retained images are kept. So are images without a build
+    date, and artifacts that do not belong to a known image.
+    """
     graph = _Graph(found)
 
-    # The signature of a list vouches for the platform's image that runs.
+    # Also keep the manifest lists that contain a needed image: a list's signature covers the
+    # platform-specific image that is running.
     wanted = _follow(needed, graph.lists)
     undated = set()
     unattached = set()
@@ -70,7 +75,7 @@ def make_plan(
 
 
 class _Graph:
-    """The links between the digests of a registry."""
+    """The references between a registry's manifests: list membership and attached artifacts."""
 
     def __init__(self, found: Iterable[entries.Entry]) -> None:
         self.copies: dict[str, list[entries.Entry]] = {}
@@ -89,11 +94,15 @@ class _Graph:
                 self._attachments[owner].add(entry.digest)
                 self.keeps[owner].add(entry.digest)
             if entry.subject:
-                # A registry may delete the referrers with their subject.
+                # Keep the subject of a retained artifact: a registry may delete referrers together
+                # with their subject.
                 self.keeps[entry.digest].add(entry.subject)
 
     def list_dates(self, digest: str) -> list[datetime.datetime | None]:
-        """List when an image was built, or each image in a list. Artifacts have no dates."""
+        """List the build time of an image, or of each image in a manifest list.
+
+        The result is empty for other artifacts.
+        """
         dates = []
         for part in _follow([digest], self._parts):
             for entry in self.copies.get(part, ()):
@@ -102,16 +111,19 @@ class _Graph:
         return dates
 
     def is_dependent(self, artifact: entries.Entry) -> bool:
-        """True if an artifact has no use without other entries, and we know them all."""
+        """True if an artifact is only a child or attachment of other manifests.
+
+        False if it has a regular tag, or is attached to a manifest that was not found.
+        """
         if artifact.is_named or artifact.owners - self.copies.keys():
             return False
         is_part = bool(self.lists[artifact.digest]) or artifact.is_marked
         return is_part or bool(artifact.owners)
 
     def sort(self, digests: set[str]) -> list[str]:
-        """Put each digest after the lists that it is in, and after its attachments.
+        """Sort digests for deletion, each after its attachments and the lists that contain it.
 
-        So no list ever lacks a part, and no attachment is left without its owner.
+        This order never leaves a manifest list with a missing child, or an orphaned attachment.
         """
         ordered = []
         waiting = set(digests)
@@ -130,7 +142,7 @@ class _Graph:
 
 
 def _follow(starts: Iterable[str], links: _Links) -> set[str]:
-    """Return the digests, and all that their links lead to."""
+    """Return the starting digests and all digests that are transitively reachable via `links`."""
     reached = set(starts)
     pending = list(reached)
     while pending:

@@ -1,4 +1,4 @@
-"""Finds the images that a stack needs: in its state, its settings, and on its hosts."""
+"""Finds the images that a stack needs, from its Pulumi state, settings, releases and hosts."""
 
 import datetime
 import json
@@ -22,24 +22,24 @@ _TASK_LABEL = "com.docker.swarm.task.id"
 
 
 class Uses:
-    """The digests and tags that are named anywhere in some JSON."""
+    """Collects the image digests and tags that appear anywhere in JSON values."""
 
     def __init__(self) -> None:
         self.digests: set[str] = set()
         self._tags: set[tuple[str, str]] = set()
 
     def add(self, value: Any) -> None:
-        """Add what a value names."""
+        """Record all image digests and tags that appear in a JSON value."""
         text = json.dumps(value)
         self.digests.update(_DIGEST.findall(text))
         for word in set(_WORD.findall(text)):
             server, repository, tag = names.split_reference(word)
-            # Any other server counts: hosts may know the registry by another address.
+            # Accept any server but Docker Hub: hosts may reach the registry under another address.
             if server != names.DOCKER_HUB:
                 self._tags.add((repository, tag))
 
     def list_needed(self, found: Iterable[entries.Entry]) -> set[str]:
-        """Return the digests that are named, and those that tags and ids of images mean."""
+        """Return the recorded digests, plus the digests of the recorded tags and image IDs."""
         needed = set(self.digests)
         for entry in found:
             has_tag = any((entry.repository, tag) in self._tags for tag in entry.tags)
@@ -51,12 +51,12 @@ class Uses:
 
 
 def list_settings(stack: Stack, limit: datetime.datetime) -> list[Any]:
-    """List the settings that a stack has had since a moment. It may go back to those."""
+    """List the stack configurations in effect since the time `limit`, which users may restore."""
     settings = []
     for update in pulumi_cli.read_history(stack.pulumi):
         settings.append(update.get("config"))
         if "endTime" not in update:
-            # It is still running.
+            # This update is still running.
             continue
         if datetime.datetime.fromisoformat(update["endTime"]) < limit:
             break
@@ -64,7 +64,7 @@ def list_settings(stack: Stack, limit: datetime.datetime) -> list[Any]:
 
 
 def list_released(stack: Stack, limit: datetime.datetime) -> list[dict[str, str]]:
-    """List the images of the releases since a moment, and those that a rollback would run."""
+    """List the images of rollback targets and of all releases live since the time `limit`."""
     if not state.list_hosts(stack.export) or not stack.swarm.managers:
         return []
     record = releases.read(stack, surveys.take(stack))
@@ -76,13 +76,17 @@ def list_released(stack: Stack, limit: datetime.datetime) -> list[dict[str, str]
         recent.append(release)
         time = release.origin.time
         if time and datetime.datetime.fromisoformat(time) < limit:
-            # This one ran at that moment.
+            # This release was the live one at the time `limit`.
             break
     return [release.images for release in recent if release]
 
 
 def may_pull(export: Any, server: str) -> bool:
-    """True if a state names a registry, or hides the spec of a service."""
+    """True if an exported Pulumi state may use images from the registry `server`.
+
+    That is the case if the state mentions the server, or if a service's spec is secret and cannot
+    be inspected.
+    """
     for resource in state.list_resources(export):
         is_service = resource.token == "swarm:index:Service"
         if is_service and not Service(resource.inputs.get("spec")).is_readable:
@@ -91,9 +95,9 @@ def may_pull(export: Any, server: str) -> bool:
 
 
 def list_running(stack: Stack) -> list[Any]:
-    """List a cluster's services with their former specs, and the images of its containers.
+    """List a cluster's services with their previous specs, and the images of its containers.
 
-    Raise a `ToolError` unless every host answers.
+    Raise `ToolError` if any host is unreachable.
     """
     host_names = state.list_hosts(stack.export)
     if not host_names:
