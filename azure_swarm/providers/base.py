@@ -1,9 +1,9 @@
-"""The base classes of an SDK, which is the side of a provider that programs use.
+"""Base classes for the SDK through which Pulumi programs use a provider.
 
-Property names are snake_case there and camelCase on the wire. The keys of nested values
-(`spec`, `labels`) belong to the engine or to the user and stay as they are. Options
-that name properties (`ignore_changes`, `replace_on_changes`) take wire names:
-`registryAuth`, `spec.Mode`.
+Property names are snake_case in the SDK and camelCase on the wire. Keys inside nested values
+(`spec`, `labels`) are defined by Docker or by the user, and are not converted. Resource options
+that name properties (`ignore_changes`, `replace_on_changes`) take wire names, such as
+`registryAuth` or `spec.Mode`.
 """
 
 from collections.abc import Mapping, Sequence
@@ -15,7 +15,7 @@ from azure_swarm import plugins
 
 
 def make_wire_name(name: str) -> str:
-    """Return `caPrivateKey` for `ca_private_key`."""
+    """Convert a snake_case name to camelCase: `ca_private_key` becomes `caPrivateKey`."""
     first, *others = name.split("_")
     return first + "".join(word.capitalize() for word in others)
 
@@ -24,7 +24,7 @@ def make_inputs(
     args: Mapping[str, Any],
     secrets: Sequence[str],
 ) -> dict[str, Any]:
-    """Return the arguments by wire name; those in `secrets` become secret."""
+    """Return the arguments under camelCase names, marking those listed in `secrets` as secret."""
     inputs = {}
     for name, value in args.items():
         if value is None:
@@ -36,7 +36,7 @@ def make_inputs(
 
 
 class Resource(pulumi.CustomResource):
-    """A resource of the provider; the annotations of its class are its outputs."""
+    """Base class for SDK resources; a subclass declares its outputs as type annotations."""
 
     token: ClassVar[str]
     secret_inputs: ClassVar[Sequence[str]] = ()
@@ -69,10 +69,11 @@ class Resource(pulumi.CustomResource):
 
 
 class Provider(pulumi.ProviderResource):
-    """The configuration of a provider.
+    """Base class for provider resources, which hold a provider's configuration.
 
-    A change updates it in place and affects no resource. It has no version: the plugin
-    is that of the program's own azure-swarm.
+    A configuration change updates the provider in place and does not affect its resources. No
+    version is set, because the plugin comes from the azure-swarm installation that the program
+    uses.
     """
 
     token: ClassVar[str]

@@ -1,12 +1,12 @@
-"""A small kit for Pulumi providers in Python: resource types served over gRPC.
+"""A small framework for writing Pulumi providers in Python and serving them over gRPC.
 
-A provider is a `provider.Plugin` with `ResourceType`s; `server.serve` runs it. A type
-works on plain values, and never sees protobuf, wrapped secrets or URNs. The kit also
-makes up for what Pulumi's own `pulumi.provider.experimental` lacks: unknown values,
-whole numbers, errors without a traceback, partial failures, progress and cancellation.
+A provider is a `provider.Plugin` with `ResourceType`s, and `server.serve` runs it. Resource types
+work on plain values, and do not deal with protobuf, wrapped secrets or URNs. The kit also adds
+features that are missing from `pulumi.provider.experimental`: unknown values, integers, errors
+without a traceback, partial failures, progress messages and cancellation.
 
-Import `provider` and `server` yourself: they load Pulumi, which the tools that use the
-rest do not need.
+Import `provider` and `server` explicitly. They load Pulumi, which tools that use only the rest of
+the kit do not need.
 """
 
 from azure_swarm.providers.kit.http_client import HttpClient, read_message

@@ -1,9 +1,9 @@
-"""Claims: the real objects that a program's resources still own when a run ends.
+"""Records which real objects the program still owns, so that they are not deleted.
 
-If a component gets another name or parent, its new resources adopt the objects of the
-old ones, and Pulumi deletes the old resources last. That must not delete the objects.
-Pulumi starts a process for each provider resource, and any of them may have adopted
-something, so they share their claims: each claim is an empty file.
+When a component is renamed or moved to another parent, its new resources adopt the objects of the
+old resources. Pulumi then deletes the old resources, and the objects must survive. Pulumi starts
+one process per provider resource, and any process may have adopted an object. The processes
+therefore share these records (claims) as empty files.
 """
 
 import hashlib
@@ -13,7 +13,7 @@ import pathlib
 
 
 class Claims:
-    """The claims of all provider processes that serve the same run of the engine."""
+    """Object ownership records, shared by all provider processes of one Pulumi run."""
 
     def __init__(self, engine_address: str) -> None:
         home = os.environ.get("PULUMI_HOME") or pathlib.Path.home() / ".pulumi"
@@ -21,26 +21,26 @@ class Claims:
         self.connect(engine_address)
 
     def connect(self, engine_address: str) -> None:
-        """Share the claims of another run from now on."""
+        """Switch to the ownership records of the Pulumi run at `engine_address`."""
         # A later run may get the same address, but not the same parent process as well.
         port = engine_address.rpartition(":")[2]
         self._run = f"{os.getppid()}-{port}"
 
     def add(self, token: str, resource_id: str) -> None:
-        """Note that a resource of the program owns this object when the run ends."""
+        """Record that a resource of the program will still own this object when the run ends."""
         self._folder.mkdir(parents=True, exist_ok=True)
         claim = _hash(token, resource_id)
         file = self._folder / f"{self._run}.{os.getpid()}.{claim}"
         file.touch()
 
     def has(self, token: str, resource_id: str) -> bool:
-        """True if any process has claimed this object."""
+        """Return whether any provider process of this run has claimed ownership of the object."""
         claim = _hash(token, resource_id)
         files = self._folder.glob(f"{self._run}.*.{claim}")
         return any(files)
 
     def close(self) -> None:
-        """Delete the claims of this process."""
+        """Delete the claim files that this process created."""
         for file in self._folder.glob(f"{self._run}.{os.getpid()}.*"):
             file.unlink()
 

@@ -1,12 +1,12 @@
-"""Serves components to programs in any language, and runs each as a program would.
+"""Serves components to Pulumi programs in any language, with a Python program's semantics.
 
-Pulumi's own `component_provider_host` gives a component less than a program has, and
-guards depend on the difference. Here:
+Pulumi's `component_provider_host` omits parts of the program runtime that our safety checks depend
+on. This host differs as follows:
 
-- There is a root resource, which all components of a run share.
-- A component that raises an error registers nothing that it has declared so far.
-- The answer waits for all outputs, and an error in one of them fails the update.
-- As many resources are registered at a time as `--parallel` says, and not six.
+- All components of a run share a root resource.
+- If a component raises an error, none of the resources that it has declared are registered.
+- The response waits for all outputs, and an error in any output fails the update.
+- The number of concurrent resource registrations follows `--parallel` instead of being six.
 """
 
 import asyncio
@@ -26,17 +26,17 @@ from pulumi.runtime import config, proto, settings, stack
 from azure_swarm.providers.kit import server, wire
 
 Constructed = tuple[pulumi.ComponentResource, Mapping[str, Any]]
-"""A component, and its outputs by their names on the wire."""
-# As in Pulumi's executor of programs.
+"""A component and its outputs, keyed by their camelCase wire names."""
+# The same factor as in Pulumi's executor for Python programs.
 _THREADS_PER_OPERATION = 4
 
 
 @dataclasses.dataclass(frozen=True)
 class Package:
-    """A provider of components.
+    """A component provider: its schema and the function that constructs its components.
 
-    `construct` gets type, name, inputs and options. The inputs are as `wire.to_inputs`
-    returns them. It refuses them with a `pulumi.RunError`.
+    `construct` receives the type, name, inputs and options, with the inputs converted by
+    `wire.to_inputs`. It raises `pulumi.RunError` for invalid inputs.
     """
 
     schema: Mapping[str, Any]
@@ -46,7 +46,7 @@ class Package:
 
 
 class _Servicer(pulumi.provider.server.ProviderServicer):
-    """The servicer of Pulumi's module, with another `Construct`."""
+    """Pulumi's gRPC provider servicer, with a custom `Construct` method."""
 
     def __init__(self, package: Package, engine_address: str) -> None:
         schema = json.dumps(package.schema)
@@ -55,16 +55,22 @@ class _Servicer(pulumi.provider.server.ProviderServicer):
         self._package = package
         self._root: pulumi.Resource | None = None
         self._components: dict[str, pulumi.ComponentResource] = {}
-        # A component that calls a function lets the loop run meanwhile. Without the lock,
-        # each further one would be declared inside the one before.
+        # The event loop keeps running while a component invokes a provider function. Without this
+        # lock, the next component's declaration would run nested inside that call.
         self._declaring = asyncio.Lock()
 
     async def Configure(self, request: Any, context: Any) -> Any:
-        """Accept secrets and resources. The options have what the inputs depend on."""
+        """Tell the Pulumi engine that inputs may contain secrets and resource references.
+
+        The dependencies of the inputs arrive in the resource options.
+        """
         return proto.ConfigureResponse(acceptSecrets=True, acceptResources=True)
 
     async def Construct(self, request: Any, context: Any) -> Any:
-        """Create a component and all in it. An error ends the update before its deletions."""
+        """Create a component and its child resources.
+
+        An error aborts the update before Pulumi reaches the deletions.
+        """
         try:
             await self._enter_program(request)
             async with self._declaring:
@@ -79,10 +85,10 @@ class _Servicer(pulumi.provider.server.ProviderServicer):
         return response
 
     async def close(self) -> None:
-        """Do nothing: the end of the process ends the hooks of the resources."""
+        """Do nothing, because resource hooks stop when the process exits."""
 
     async def _enter_program(self, request: Any) -> None:
-        """Give this request what Pulumi gives a program."""
+        """Set up Pulumi's runtime settings, config and root resource, as for a normal program."""
         settings.reset_options(
             organization=request.organization or "organization",
             project=request.project,
@@ -102,8 +108,8 @@ class _Servicer(pulumi.provider.server.ProviderServicer):
         await settings._load_monitor_feature_support()  # type: ignore[no-untyped-call]
 
     def _declare(self, request: Any) -> Constructed:
-        # Every resource waits for the URN of its parent. So none is registered until
-        # all are declared.
+        # Every resource waits for its parent's URN. Withholding the URN delays registration until
+        # all resources are declared.
         parent_urn: asyncio.Future[str] = asyncio.Future()
         opts = self._construct_options(request)
         opts.parent = DependencyResource(request.parent)
@@ -114,13 +120,13 @@ class _Servicer(pulumi.provider.server.ProviderServicer):
             made = self._package.construct(request.type, request.name, inputs, opts)
             parent_urn.set_result(request.parent)
         finally:
-            # After an error, this ends all that waits for the URN.
+            # After an error, this cancels the registrations that wait for the URN.
             parent_urn.cancel()
         return made
 
 
 def serve(package: Package, arguments: Sequence[str]) -> None:
-    """Serve `package` until the engine ends it. `arguments` are as for `server.serve`."""
+    """Serve `package` until Pulumi stops the process. See `server.serve` for `arguments`."""
     server.run(
         lambda address: _Servicer(package, address), lambda: package.schema, arguments
     )

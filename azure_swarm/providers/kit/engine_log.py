@@ -1,4 +1,4 @@
-"""Lines that a provider shows in the engine's output."""
+"""Sends a provider's log and progress messages to the Pulumi engine for display."""
 
 import asyncio
 import contextlib
@@ -9,24 +9,24 @@ from typing import Any
 import grpc
 from pulumi.runtime.proto import engine_pb2, engine_pb2_grpc
 
-# How long an operation may wait at its end until the engine has accepted its lines.
+# How long a finished operation waits for the Pulumi engine to accept its log messages.
 _FLUSH_SECONDS = 1.0
-# How often a resource that waits says so again.
+# The interval at which a resource's progress message is repeated.
 _REPEAT_SECONDS = 10.0
 
 
 @dataclasses.dataclass(frozen=True)
 class _Step:
-    """What a resource waits for, and since when."""
+    """A resource's current progress message and the time when it was first shown."""
 
     text: str
     since: float
 
 
 class EngineLog:
-    """Sends log lines to the engine, in order and bound to a resource.
+    """Sends log messages to the Pulumi engine in order, each attached to a resource.
 
-    A failure to do so never fails an operation.
+    A logging failure never fails the operation.
     """
 
     def __init__(self, address: str) -> None:
@@ -35,16 +35,16 @@ class EngineLog:
         # Each line waits for the one before it.
         self._last: asyncio.Task[None] | None = None
         self._steps: dict[str, _Step] = {}
-        # How long each step has taken at most in this run, for any resource.
+        # The longest duration of each step in this run, across all resources.
         self._longest: dict[str, float] = {}
 
     def connect(self, address: str) -> None:
-        """Send to another engine from now on."""
+        """Send future messages to the Pulumi engine at `address`."""
         self._address = address
         self._stub = None
 
     def progress(self, urn: str, message: str) -> None:
-        """Show a line beside the resource while its operation runs."""
+        """Show a progress message beside the resource while its operation runs."""
         step = self._steps.get(urn)
         if step is not None and step.text == message:
             return
@@ -55,9 +55,9 @@ class EngineLog:
 
     @contextlib.asynccontextmanager
     async def follow(self, urn: str) -> AsyncIterator[None]:
-        """While an operation runs, show what it waits for, and since when.
+        """Repeat an operation's progress message, with the elapsed time, every ten seconds.
 
-        The line is repeated every ten seconds. At the end, wait for the last line.
+        Pending messages are flushed when the context exits.
         """
         repeating = asyncio.ensure_future(self._repeat(urn))
         try:
@@ -89,15 +89,15 @@ class EngineLog:
             self._longest[step.text] = max(age, longest)
 
     def info(self, urn: str, message: str) -> None:
-        """Leave a line in the output."""
+        """Log an informational message that stays in Pulumi's output."""
         self._send(urn, message, engine_pb2.INFO, ephemeral=False)
 
     def warn(self, urn: str, message: str) -> None:
-        """Leave a warning in the output."""
+        """Log a warning that stays in Pulumi's output."""
         self._send(urn, message, engine_pb2.WARNING, ephemeral=False)
 
     async def flush(self) -> None:
-        """Wait briefly until all lines are shown: the engine may end right afterwards."""
+        """Wait briefly for pending messages to be delivered, because Pulumi may exit next."""
         if self._last is not None:
             await asyncio.wait([self._last], timeout=_FLUSH_SECONDS)
 

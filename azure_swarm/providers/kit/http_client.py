@@ -1,6 +1,6 @@
-"""An HTTP client for a Docker engine, local or behind SSH.
+"""An HTTP client for a Docker engine that is local or reached over SSH.
 
-Each request has a connection of its own.
+Each request opens a new connection.
 """
 
 import asyncio
@@ -13,16 +13,16 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 
 Connect = Callable[[], Awaitable[tuple[Any, Any]]]
-"""Opens a connection and returns its reader and writer, those of asyncio or asyncssh."""
+"""A function that opens a connection and returns an asyncio or asyncssh reader and writer."""
 
 _MOST_BYTES = 65_536
 
 
 class HttpClient:
-    """Sends requests over connections that `connect` opens.
+    """Sends HTTP requests over connections that the `connect` function opens.
 
-    Raises an `OSError` when a connection fails or takes longer than `seconds`, and what
-    `connect` raises.
+    Raises `OSError` if the connection fails or a request takes longer than `seconds`. Exceptions
+    from `connect` propagate.
     """
 
     def __init__(self, connect: Connect, *, seconds: float) -> None:
@@ -39,16 +39,16 @@ class HttpClient:
         body: Any = None,
         content: bytes = b"",
     ) -> tuple[int, bytes]:
-        """Send a request, and return the status and the bytes of the answer.
+        """Send a request and return the response's status code and body.
 
-        `body` is sent as JSON, `content` as it is.
+        `body` is encoded as JSON, while `content` is sent unchanged.
         """
         headers = headers or {}
         if body is not None:
             headers = {**headers, "Content-Type": "application/json"}
             content = json.dumps(body).encode()
 
-        # What the caller has quoted stays as it is.
+        # Preserve any percent-encoding that the caller has already applied.
         target = urllib.parse.quote(path, safe="/:@%")
         if query:
             target += f"?{urllib.parse.urlencode(query)}"
@@ -68,8 +68,8 @@ class HttpClient:
             reader, writer = await self._connect()
             try:
                 writer.write(request)
-                # An engine may answer before it has read the whole request, such as the
-                # padding of an archive. Then the connection ends with a reset.
+                # Docker may respond before it has read the end of the request, such as an archive's
+                # padding. The connection then ends with a reset.
                 data = bytearray()
                 with contextlib.suppress(ConnectionResetError):
                     while received := await reader.read(_MOST_BYTES):
@@ -88,7 +88,7 @@ class HttpClient:
 
 
 class _Received:
-    """What `http.client` needs of a socket to read an answer that has arrived."""
+    """A minimal socket substitute that lets `http.client` parse a buffered response."""
 
     def __init__(self, data: bytes) -> None:
         self._data = data
@@ -98,7 +98,7 @@ class _Received:
 
 
 def read_message(content: bytes) -> str:
-    """Return the text of an engine's error: plain text, or JSON with a `message`."""
+    """Return the message of a Docker error response, which is JSON or plain text."""
     try:
         return str(json.loads(content)["message"])
     except (ValueError, KeyError, TypeError):

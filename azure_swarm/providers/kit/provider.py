@@ -1,4 +1,4 @@
-"""A provider: its resource types, its schema, and the dispatch of Pulumi's requests."""
+"""Defines a provider plugin and its schema, and dispatches Pulumi's requests to its types."""
 
 import dataclasses
 import json
@@ -51,21 +51,21 @@ async def _nothing_to_close() -> None:
 
 @dataclasses.dataclass(frozen=True)
 class Plugin:
-    """A provider: its name, version, resource types and configuration.
+    """The definition of a provider: its name, version, resource types and configuration.
 
-    - `configure` gets the configuration once for each provider instance. It must not
-      connect yet, since the engine also configures a default instance, with nothing.
-    - `complete` gets the present and the wanted configuration, and returns the wanted
-      one with whatever must be kept of the present one.
-    - `remember` gets the configuration of each other instance that a resource moves
-      here from.
-    - `invoke` holds the functions by token.
-    - `name_package` gets the parameter of a parameterized package, and returns its name.
-      Such a package has the plugin's types.
-    - `close` runs when the engine ends the plugin.
-    - `uncovered` returns the error for an unknown token.
-    - `adopts` says that a create adopts an object that exists already. A delete then
-      leaves an object alone if another resource has adopted it.
+    - `configure` is called once per provider instance with its configuration. It must not connect
+      yet, because Pulumi also configures a default instance with no values.
+    - `complete` receives the current and the desired configuration. It returns the desired
+      configuration plus any current values that must be preserved.
+    - `remember` is called with the configuration of each provider instance from which a resource
+      moves to this instance.
+    - `invoke` maps tokens to provider functions.
+    - `name_package` receives the parameter of a parameterized package and returns the package's
+      name. Such a package exposes the plugin's resource types.
+    - `close` runs when Pulumi stops the plugin.
+    - `uncovered` returns the error message for an unknown type token.
+    - `adopts` means that creating a resource adopts an existing object. Deleting a resource then
+      keeps the object if another resource has adopted it.
     """
 
     name: str
@@ -132,7 +132,7 @@ def _describe(prop: Property) -> dict[str, Any]:
 
 
 class Provider(experimental.Provider):
-    """Dispatches the engine's requests to the resource types of a plugin."""
+    """Dispatches the Pulumi engine's requests to a plugin's resource types."""
 
     def __init__(self, plugin: Plugin, log: EngineLog, claims: Claims) -> None:
         self._plugin = plugin
@@ -141,7 +141,8 @@ class Provider(experimental.Provider):
         # The resources that the program has declared in this run.
         self._declared: set[str] = set()
         self._types = {type_.token: type_ for type_ in plugin.types}
-        # What the program asks for. A preview may run with the present configuration instead.
+        # The configuration that the program requests. A preview may use the current configuration
+        # instead.
         self._wanted_config: Plain = {}
         self._former_configs: list[Plain] = []
         self._is_compared = False
@@ -181,11 +182,11 @@ class Provider(experimental.Provider):
         return experimental.ParameterizeResponse(package, self._plugin.version)
 
     async def check_config(self, request: Any) -> Any:
-        """Check the new configuration, and return the one to use.
+        """Validate the new provider configuration and return the configuration to use.
 
-        That is the present one while a preview does not know all of the new one: with
-        unknown values, the engine would not ask the provider at all, and show every
-        resource as updated. A map is used without its unknown entries.
+        Unknown entries are dropped from maps. If a preview still has unknown values, the current
+        configuration is returned. Otherwise Pulumi would not call the provider at all, and would
+        show every resource as updated.
         """
         present = wire.to_plain_map(request.old_inputs)
         wanted = wire.to_plain_map(request.new_inputs)
@@ -199,7 +200,7 @@ class Provider(experimental.Provider):
             known = check_table(table, present).failures if present else ()
             for failure in check_table(table, self._wanted_config).failures:
                 if failure in known:
-                    # The program has worked in spite of it, so only warn.
+                    # The current configuration worked despite the same failure, so only warn.
                     self._log.warn(request.urn, failure.reason)
                 elif failure.path != _VERSION:
                     refusal = experimental.CheckFailure(failure.path, failure.reason)
@@ -254,8 +255,8 @@ class Provider(experimental.Provider):
         state = wire.to_plain_map(request.old_state)
         inputs = wire.to_plain_map(request.new_inputs)
         if _read_token(request).startswith("pulumi:providers:"):
-            # The engine first compares a provider with its own state, if it has one, and
-            # then with the former provider of each resource that moves here.
+            # Pulumi first diffs a provider against its own state, if any. Later diffs are against
+            # the previous provider of each resource that moves to this provider.
             if self._is_compared:
                 self._former_configs.append(state)
                 self._plugin.remember(state)
@@ -264,8 +265,8 @@ class Provider(experimental.Provider):
             return _make_diff(changes, request, deletes_first=False)
 
         type_ = self._find_type(request)
-        # An output may have the name of an input, and another value. Compare with the
-        # old input, unless the output says what was applied.
+        # An output may share an input's name but have a different value. Compare with the old
+        # input, unless the output records the value that was applied.
         old_inputs = wire.get_old_inputs(request.old_state)
         applied = state.keys() & type_.applied
         state |= {
@@ -365,7 +366,7 @@ class Provider(experimental.Provider):
         return experimental.UpdateResponse(properties=properties)
 
     async def delete(self, request: Any) -> None:
-        """Delete a resource, unless another one of the program has adopted its object."""
+        """Delete a resource, unless another resource of the program has adopted its object."""
         type_ = self._find_type(request)
         state = wire.to_plain_map(request.properties)
         context = self._make_context(request, request.timeout)
@@ -379,10 +380,9 @@ async def _read(
     resource_id: str,
     state: Plain,
 ) -> ReadResult | None:
-    """Read a resource.
+    """Read a resource, keeping it in the state as incomplete if it is unreachable.
 
-    If nobody answers, it stays in the state as incomplete, unless the user says that it
-    is gone.
+    The user can confirm that an unreachable resource is gone by setting `AZURE_SWARM_FORCE=1`.
     """
     try:
         return await type_.read(context, resource_id, state)
@@ -427,7 +427,7 @@ def _add_state(
     inputs: Plain,
     secrecy: Secrecy,
 ) -> InitializationFailed:
-    """Return the error with the whole state, which the engine keeps."""
+    """Return a copy of the error that carries the full resource state for Pulumi to store."""
     return InitializationFailed(
         str(error),
         resource_id=error.resource_id,
@@ -444,7 +444,7 @@ def _make_diff(
     deletes_first: bool,
 ) -> Any:
     ignored = request.ignore_changes
-    # Of an output that is secret as a whole, the old input shows the public parts.
+    # If an entire output is secret, diff against the old input to show its non-secret parts.
     hidden = {key for key, value in request.old_state.items() if value.is_secret}
     below_ignored = tuple(f"{path}{mark}" for path in ignored for mark in ".[")
     details = {}

@@ -1,4 +1,4 @@
-"""The contract of a resource type: what its author writes, and the errors it may raise.
+"""The interface that a resource type implements, and the errors it may raise.
 
 Types work on plain values: dict, list, str, int, float, bool and None, in previews also
 `UNKNOWN`. The **state** of a resource is one flat dict with its outputs and its inputs
@@ -6,7 +6,7 @@ as last applied or, after a read, as found.
 
 KitError
 ├── ResourceError          the operation failed, and the state stays as it was
-│   └── NoAnswer           nobody answers who could say whether the resource exists
+│   └── NoAnswer           the resource is unreachable, so it may or may not exist
 └── InitializationFailed   the resource exists but is incomplete; its state is kept,
                            and the next `up` continues
 """
@@ -21,7 +21,7 @@ from azure_swarm.values import UNKNOWN, Change, changed_paths
 Plain = dict[str, Any]
 
 FORCE: Final = "AZURE_SWARM_FORCE"
-"""The environment variable that lets a refresh drop what does not answer, if it is 1."""
+"""The environment variable that, if set to 1, lets a refresh drop unreachable resources."""
 
 _PYTHON_TYPES: Mapping[str, tuple[type, ...]] = {
     "string": (str,),
@@ -42,18 +42,18 @@ class ResourceError(KitError):
 
 
 class NoAnswer(ResourceError):
-    """Nobody can say whether a resource exists, so it stays in the state."""
+    """A resource is unreachable, so its existence is unknown and it stays in the state."""
 
     may_be_gone = True
-    """Whether it may be gone for good, which only the user knows."""
+    """Whether the resource may be permanently gone, which only the user can confirm."""
 
 
 class InitializationFailed(KitError):
-    """The resource exists but is incomplete.
+    """The resource exists but is not fully initialized.
 
-    The engine keeps `resource_id` and `outputs` in the state, and updates the resource
-    at the next `up`. A read also passes the `inputs` it found: the refresh goes on, and
-    the engine warns that the resource is unhealthy.
+    Pulumi stores `resource_id` and `outputs` in the state, and updates the resource during the next
+    `up`. A read also passes the `inputs` that it found. The refresh then continues, and Pulumi
+    warns that the resource is unhealthy.
     """
 
     def __init__(
@@ -69,7 +69,7 @@ class InitializationFailed(KitError):
         self.resource_id = resource_id
         self.outputs = outputs
         self.inputs = inputs
-        # The kit sets these, so that the state has no secret in clear.
+        # The kit sets these keys so that secrets are not stored in the state as plaintext.
         self.secret_keys = secret_keys
 
 
@@ -93,7 +93,7 @@ class Property:
 
 @dataclasses.dataclass(frozen=True)
 class CheckFailure:
-    """An invalid input: the property's path, and one sentence."""
+    """An invalid input: the property's path and a one-sentence reason."""
 
     path: str
     reason: str
@@ -101,13 +101,13 @@ class CheckFailure:
 
 @dataclasses.dataclass(frozen=True)
 class CheckResult:
-    """Inputs with their defaults, and the invalid ones."""
+    """The result of validation: the inputs with defaults applied, and any failures."""
 
     inputs: Plain = dataclasses.field(repr=False)
     failures: tuple[CheckFailure, ...] = ()
 
     def refuse(self, *failures: CheckFailure) -> "CheckResult":
-        """Return the same inputs with more failures."""
+        """Return a copy of this result with additional validation failures."""
         return CheckResult(self.inputs, (*self.failures, *failures))
 
 
@@ -130,18 +130,18 @@ class ReadResult:
 
 @dataclasses.dataclass(frozen=True)
 class Context:
-    """The resource's identity, the timeout and the log of an operation.
+    """The context of a resource operation: the resource's identity, a timeout and logging.
 
-    - `timeout` is the user's customTimeouts in seconds, 0 if there is none.
-    - `progress` shows a line beside the resource while the operation runs.
-    - `warn` leaves a warning in the output, `info` a plain line.
-    - `inputs` are those in the state; only a read and an update have them.
-    - `is_claimed` returns whether a resource of this type keeps an id. Then the object
-      with that id must not be deleted.
-    - `former_configs` are the configurations of the providers that resources move here
-      from.
-    - `secrets` are the strings in the inputs that are secret by themselves. An update
-      also gets the secret strings of the state.
+    - `timeout` is the user's customTimeouts value in seconds, or 0 if unset.
+    - `progress` shows a message beside the resource while the operation runs.
+    - `warn` and `info` log messages that stay in Pulumi's output.
+    - `inputs` holds the inputs stored in the state. It is set only for reads and updates.
+    - `is_claimed` returns whether a resource of this type still owns the object with a given id.
+      Such an object must not be deleted.
+    - `former_configs` holds the configurations of the providers from which resources move to this
+      provider.
+    - `secrets` holds the input strings that are individually marked secret. For an update, it also
+      includes the secret strings of the state.
     """
 
     name: str
@@ -157,31 +157,31 @@ class Context:
 
 
 class ResourceType(abc.ABC):
-    """A resource type. After an interruption, each operation can run again."""
+    """Base class for resource types. Every operation is safe to retry after an interruption."""
 
     token: ClassVar[str]
     description: ClassVar[str]
     inputs: ClassVar[Mapping[str, Property]]
     outputs: ClassVar[Mapping[str, Property]] = {}
     applied: ClassVar[Sequence[str]] = ()
-    """Inputs with an output of the same name that holds the value really applied.
+    """Names of the inputs for which an output of the same name holds the value actually applied.
 
-    For these, the state that `diff` gets has the output, not the old input.
+    For these names, the state passed to `diff` contains the output instead of the old input.
     """
 
     def pick_inputs(self, state: Plain) -> Plain:
-        """Return the inputs that a state has, without its outputs."""
+        """Return only the input properties of a resource's state."""
         return {key: state[key] for key in self.inputs if key in state}
 
     def check(self, inputs: Plain, old_inputs: Plain) -> CheckResult:
-        """Fill in defaults and find invalid inputs.
+        """Apply defaults and validate the inputs.
 
-        It sends no request, and leaves unknown values alone.
+        This method does not send requests, and skips unknown values.
         """
         return check_table(self.inputs, inputs)
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, Change]:
-        """Return the changes from the state to the wanted inputs, by property path."""
+        """Return the differences between the state and the desired inputs, by property path."""
         changes: dict[str, Change] = {}
         for key, prop in self.inputs.items():
             found = changed_paths(state.get(key), inputs.get(key), key)
@@ -190,7 +190,7 @@ class ResourceType(abc.ABC):
         return changes
 
     def deletes_first(self, state: Plain, inputs: Plain) -> bool:
-        """True if the old resource must go before its replacement of the same name."""
+        """Return whether to delete the old resource before creating its same-named replacement."""
         return False
 
     async def find_drift(
@@ -200,26 +200,26 @@ class ResourceType(abc.ABC):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, Change]:
-        """Return what the next `up` must repair although the program has not changed.
+        """Return the drift that the next `up` must repair even if the program is unchanged.
 
-        The keys are property paths. Every preview and `up` calls this for every
-        resource, so it must be fast. It is no error if nobody answers.
+        The keys are property paths. Every preview and `up` calls this for every resource, so it
+        must be fast. An unreachable resource is not an error.
         """
         return {}
 
     def predict_create(self, inputs: Plain) -> Plain:
-        """Return the outputs of a create; unknown unless they follow from the inputs."""
+        """Predict a new resource's outputs, which are unknown unless derived from the inputs."""
         return dict.fromkeys(self.outputs, UNKNOWN)
 
     def predict_update(self, state: Plain, inputs: Plain) -> Plain:
-        """Return the outputs of an update; by default those in the state."""
+        """Predict the outputs after an update. By default, they are unchanged."""
         return {key: state.get(key) for key in self.outputs}
 
     async def preview_create(self, context: Context, inputs: Plain) -> Plain:
-        """Return, in a preview, the outputs of a create.
+        """Return the expected outputs of a new resource during a preview.
 
-        May send requests that change nothing, and raise `KitError`s. It must not wait,
-        and it is no error if nobody answers.
+        This method may send read-only requests and raise `KitError`. It must not wait, or treat a
+        missing response as an error.
         """
         return self.predict_create(inputs)
 
@@ -229,7 +229,7 @@ class ResourceType(abc.ABC):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Return, in a preview, the outputs of an update; see `preview_create`."""
+        """Return the expected outputs of an update during a preview; see `preview_create`."""
         return self.predict_update(state, inputs)
 
     @abc.abstractmethod
@@ -246,9 +246,9 @@ class ResourceType(abc.ABC):
         resource_id: str,
         state: Plain,
     ) -> ReadResult | None:
-        """Return the resource as it is, or None if it is certainly gone.
+        """Return the resource's live state, or None if it definitely does not exist.
 
-        `state` is empty in an import. Raises `NoAnswer` if nobody answers.
+        `state` is empty during an import. Raises `NoAnswer` if the resource is unreachable.
         """
 
     async def update(
@@ -258,16 +258,16 @@ class ResourceType(abc.ABC):
         state: Plain,
         inputs: Plain,
     ) -> Plain:
-        """Change the resource in place and return its outputs.
+        """Update the resource in place and return its outputs.
 
-        By default, only its inputs in the state change.
+        By default, only the inputs recorded in the state change.
         """
         return self.predict_update(state, inputs)
 
     async def delete(self, context: Context, resource_id: str, state: Plain) -> None:  # noqa: B027
-        """Delete the resource; it is no error if it is gone already.
+        """Delete the resource, succeeding if it is already gone.
 
-        By default, there is nothing to delete.
+        The default implementation does nothing.
         """
 
 

@@ -1,6 +1,6 @@
-"""Keeps secret in an answer what was secret in the request.
+"""Ensures that values that were secret in a Pulumi request stay secret in the response.
 
-Pulumi's engine can do that for a provider, but hides a whole list if one item is secret.
+The Pulumi engine can do this for a provider, but it hides an entire list if one item is secret.
 """
 
 from collections.abc import Mapping
@@ -13,15 +13,15 @@ _Path = tuple[str, ...]
 
 
 class Secrecy:
-    """Where the properties of a request have secrets.
+    """Records which property paths of a request contain secrets.
 
-    A place is a path without the indexes of lists, since a read may find items that have
-    moved. A value there is secret unless the request has shown it.
+    Paths omit list indexes, because a read may return items in a different order. A value at a
+    recorded path is secret unless the request contained it there as a non-secret value.
     """
 
     def __init__(self, properties: Mapping[str, Any] | None) -> None:
         self.texts: set[str] = set()
-        """The strings that are secret by themselves."""
+        """The strings that are individually marked secret, not just inside a secret list or map."""
         self._places: set[_Path] = set()
         self._shown: set[tuple[_Path, object]] = set()
         for key, value in (properties or {}).items():
@@ -43,7 +43,7 @@ class Secrecy:
             self._shown.add((path, wire.to_plain(value)))
 
     def mark(self, value: Any, path: _Path = ()) -> Any:
-        """Return plain properties with a `Secret` around each secret value."""
+        """Return the plain properties with each secret value wrapped in `Secret`."""
         if not self._places or value is None or isinstance(value, Secret):
             return value
         if path in self._places:

@@ -1,9 +1,8 @@
-"""The gRPC server between the engine and a plugin.
+"""The gRPC server through which the Pulumi engine calls a provider plugin.
 
-`pulumi.provider.experimental.server` does most of it. This adds what users need: errors
-without a Python traceback, the state of a resource that exists but failed to
-initialize, progress beside the resource, cancellation on Ctrl-C, and
-`PULUMI_DEBUG_PROVIDERS`.
+It extends `pulumi.provider.experimental.server` with errors without a Python traceback, saved state
+for resources that exist but failed to initialize, progress messages, cancellation on Ctrl-C, and
+support for `PULUMI_DEBUG_PROVIDERS`.
 """
 
 import asyncio
@@ -41,7 +40,7 @@ _GUARDED = (
 
 
 class _Servicer(experimental_server.ProviderServicer):
-    """The servicer of Pulumi's module, with readable errors, cancellation and Attach."""
+    """Pulumi's gRPC provider servicer, extended with readable errors, cancellation and Attach."""
 
     def __init__(self, plugin: Plugin, engine_address: str) -> None:
         self._log = EngineLog(engine_address)
@@ -52,9 +51,9 @@ class _Servicer(experimental_server.ProviderServicer):
         self._running: set[asyncio.Task[Any]] = set()
 
     async def Attach(self, request: Any, context: Any) -> Any:
-        """Switch to the engine that attaches, with `PULUMI_DEBUG_PROVIDERS`.
+        """Connect a manually started provider to the Pulumi engine that attaches to it.
 
-        Such a provider was started by hand.
+        Pulumi attaches to the providers listed in `PULUMI_DEBUG_PROVIDERS`.
         """
         self._engine_address = request.address
         self._log.connect(request.address)
@@ -68,28 +67,28 @@ class _Servicer(experimental_server.ProviderServicer):
         return empty_pb2.Empty()
 
     async def Diff(self, request: Any, context: Any) -> Any:
-        """Add the old inputs to the old state, since Pulumi's module drops them."""
+        """Run a diff, embedding the old inputs in the old state because Pulumi drops them."""
         field = request.olds.fields[wire.OLD_INPUTS]
         field.struct_value.CopyFrom(request.old_inputs)
         return await super().Diff(request, context)
 
     async def Update(self, request: Any, context: Any) -> Any:
-        """Add the old inputs to the old state, as `Diff` does."""
+        """Run an update, embedding the old inputs in the old state as `Diff` does."""
         field = request.olds.fields[wire.OLD_INPUTS]
         field.struct_value.CopyFrom(request.old_inputs)
         return await super().Update(request, context)
 
     async def close(self) -> None:
-        """Leave nothing behind."""
+        """Delete this process's claim files and run the plugin's cleanup."""
         self._claims.close()
         await self._plugin.close()
 
 
 def _make_guarded(call: Callable[[_Servicer, Any, Any], Awaitable[Any]]) -> Any:
-    """Wrap a method of the servicer.
+    """Wrap a servicer method with cancellation, log flushing and error conversion.
 
-    The call can be cancelled, its lines are shown before it ends, and its errors are
-    answered as the engine expects them.
+    Log messages are flushed before the call returns. A `KitError` becomes the gRPC status that the
+    Pulumi engine expects.
     """
 
     async def method(self: _Servicer, request: Any, context: Any) -> Any:
@@ -97,7 +96,7 @@ def _make_guarded(call: Callable[[_Servicer, Any, Any], Awaitable[Any]]) -> Any:
             task = asyncio.ensure_future(call(self, request, context))
             self._running.add(task)
             try:
-                # The call of a function has no resource.
+                # A function invocation has no resource URN.
                 async with self._log.follow(getattr(request, "urn", "")):
                     return await task
             finally:
@@ -108,8 +107,8 @@ def _make_guarded(call: Callable[[_Servicer, Any, Any], Awaitable[Any]]) -> Any:
                 "The operation was interrupted.",
             )
         except Exception as error:
-            # Pulumi's module raises an error with a traceback in its text; the original
-            # is the context.
+            # Pulumi raises a new error with a traceback in its message. The original error is in
+            # `__context__`.
             cause = error.__context__
             if not isinstance(cause, KitError):
                 raise
@@ -129,7 +128,10 @@ _Servicer.DiffConfig = _Servicer.Diff  # type: ignore[method-assign]
 
 
 def _make_metadata(error: InitializationFailed) -> tuple[tuple[str, bytes], ...]:
-    """Pack the detail that makes the engine keep an incomplete resource (provider.proto)."""
+    """Build gRPC error metadata that makes Pulumi keep an incomplete resource in the state.
+
+    Pulumi's provider.proto defines the format.
+    """
     outputs = wire.to_wire_map(error.outputs, error.secret_keys)
     inputs = wire.to_wire_map(error.inputs or {}, error.secret_keys)
     detail = proto.ErrorResourceInitFailed(
@@ -145,8 +147,8 @@ def _make_metadata(error: InitializationFailed) -> tuple[tuple[str, bytes], ...]
 
 
 async def _serve(make_servicer: Callable[[str], Any], engine_address: str) -> None:
-    # Read this before the engine learns the port: if it were killed after that, the
-    # parent would be another process.
+    # Read the parent's PID before announcing the port. If the engine were killed after the
+    # announcement, this process would have a different parent.
     engine = os.getppid()
 
     server = grpc.aio.server(options=_GRPC_CHANNEL_OPTIONS)
@@ -163,15 +165,15 @@ async def _serve(make_servicer: Callable[[str], Any], engine_address: str) -> No
     finally:
         orphaned.cancel()
         await servicer.close()
-        # A normal exit would wait for threads, and a thread that repeats a request after
-        # the engine was killed would send it in the middle of the next run. gRPC would
-        # also need a fifth of a second more, and the engine waits for each plugin.
+        # A normal exit would wait for threads. After the engine is killed, a thread could then
+        # retry a request in the middle of the next run. gRPC's shutdown would also add 0.2 s, and
+        # the engine waits for each plugin.
         sys.stdout.flush()
         os._exit(0)
 
 
 async def _until_orphaned(parent: int) -> None:
-    """Return when the parent is gone: a killed engine does not end its plugins."""
+    """Wait for the parent process to exit, since a killed Pulumi engine leaves plugins running."""
     try:
         descriptor = os.pidfd_open(parent)
     except ProcessLookupError:
@@ -186,8 +188,7 @@ async def _until_orphaned(parent: int) -> None:
     ended = asyncio.Event()
     loop.add_reader(descriptor, ended.set)
     try:
-        # If the parent was gone before, the descriptor is that of another process with
-        # the same number.
+        # If the parent had already exited, the descriptor refers to a process that reused its PID.
         if os.getppid() == parent:
             await ended.wait()
     finally:
@@ -196,9 +197,9 @@ async def _until_orphaned(parent: int) -> None:
 
 
 def serve(plugin: Plugin, arguments: Sequence[str]) -> None:
-    """Serve `plugin` until the engine ends it.
+    """Serve `plugin` until the Pulumi engine stops the process.
 
-    `arguments` are those of the process, the engine's address first. With `--schema`,
+    `arguments` are the command-line arguments, starting with the engine's address. With `--schema`,
     print the schema and return.
     """
     run(lambda address: _Servicer(plugin, address), plugin.schema, arguments)
@@ -209,12 +210,12 @@ def run(
     make_schema: Callable[[], Mapping[str, Any]],
     arguments: Sequence[str],
 ) -> None:
-    """Do what `serve` says for any servicer. That is made from the engine's address."""
+    """Like `serve`, but with a gRPC servicer built by `make_servicer(engine_address)`."""
     if "--schema" in arguments:
         json.dump(make_schema(), sys.stdout, indent=2)
         return
     addresses = [argument for argument in arguments if not argument.startswith("-")]
     engine_address = addresses[0] if addresses else ""
-    # The engine ends a plugin with SIGINT, which a script's background job ignores.
+    # The engine stops a plugin with SIGINT, which background jobs of shell scripts ignore.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     asyncio.run(_serve(make_servicer, engine_address))

@@ -65,10 +65,11 @@ def to_plain_map(values: Mapping[str, Any] | None) -> dict[str, Any]:
 
 
 def to_inputs(values: Any, components: Mapping[str, object]) -> dict[str, Any]:
-    """Return the inputs of a component as plain values, without nulls.
+    """Convert a component's inputs to plain values, omitting null properties.
 
-    Lists are tuples. What is secret is a `Secret`; of a list or a map, each value is.
-    A resource is the one of `components` that has its URN, or else that URN.
+    Lists become tuples. Secret values are wrapped in `Secret`, item by item for a secret list or
+    map. A resource reference becomes the matching entry of `components`, or its URN if there is no
+    match.
     """
 
     def convert(value: Any, *, is_secret: bool) -> Any:
@@ -110,7 +111,7 @@ def to_wire_map(
     values: Mapping[str, Any],
     secret_keys: Iterable[str] = (),
 ) -> dict[str, Any]:
-    """Return a plain dict as `PropertyValue`s; those under `secret_keys` are secret."""
+    """Convert a dict's values to `PropertyValue`s, marking the `secret_keys` as secret."""
     secrets = frozenset(secret_keys)
     wired = {}
     for key, value in values.items():
