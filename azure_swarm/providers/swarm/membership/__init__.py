@@ -1,6 +1,5 @@
-"""How hosts join and leave a swarm, without losing a request or the quorum.
+"""Adds hosts to a swarm and removes them without dropping requests or losing quorum.
 
-Open `planner.py` first: its pure functions turn the present state into a list of
-actions, by the rules of `quorum.py`. `membership.py` performs these actions, with the
-help of the other modules.
+Start with `planner.py`. Its pure functions turn the current state into a list of actions, following
+the rules in `quorum.py`. `membership.py` performs the actions using the other modules.
 """

@@ -1,17 +1,17 @@
-"""Evacuation: the tasks of a leaving node start elsewhere before those on it stop.
+"""Moves a node's tasks to other nodes before the node is drained.
 
-A drain stops tasks first and then starts others. So before a drain, each replicated
-service on the node gets the constraint `node.id!=<node>`, which moves just these tasks,
-in the update order of the service (start-first if it says so). Swarm leaves tasks alone
-that satisfy a changed constraint, so nothing moves when the constraint is removed again
-(swarmkit, orchestrator/task.go: IsTaskDirty).
+Docker's drain stops tasks before it starts their replacements. To avoid that, the constraint
+`node.id!=<node>` is first added to each replicated service on the node. This moves only that node's
+tasks, in the service's update order (start-first, if configured). Swarm keeps tasks that satisfy a
+changed constraint, so removing the constraint later does not move any task (swarmkit,
+orchestrator/task.go: IsTaskDirty).
 
-If a service that served here cannot start elsewhere, the node is not drained, and the
-service comes back. If the node only restarts, a service with its data here waits for it
-instead: it would start elsewhere without the data.
+If a service that was healthy on the node fails to start elsewhere, the node is not drained and the
+service moves back. If the node is only restarting, a service with local data waits for the node,
+because it would start elsewhere without its data.
 
-Before that, the other nodes must serve (`successors.py`). A global service cannot move,
-so it must run on all of them.
+Before the evacuation, the other nodes must be serving (`successors.py`). A global service cannot
+move, so it must already be running on all of those nodes.
 """
 
 import asyncio
@@ -52,17 +52,22 @@ _MARGIN_SECONDS = 30
 
 @dataclasses.dataclass(frozen=True)
 class Presence:
-    """What a service has on a node before it moves."""
+    """The status of a service's tasks on a node, before they are moved off that node."""
 
     serves: bool
-    """Whether a task has been up for long enough, so that it is not in a restart loop."""
+    """Whether a task on the node has run long enough to rule out a restart loop."""
     is_only: bool
-    """Whether no task runs on another node."""
+    """Whether the service has no running task on any other node."""
 
     def is_lost(self, move: moves.Move, *, returns: bool) -> bool:
-        """True if a drain would stop a healthy service, or tasks that could run elsewhere."""
+        """Return whether draining after `move` would stop healthy tasks without a replacement.
+
+        If tasks could not be scheduled elsewhere, this counts only when the service ran on no other
+        node and this node is not coming back (`returns`).
+        """
         if move.outcome is moves.Outcome.NOWHERE:
-            # There is no room for all tasks. If the node returns soon, so does the service.
+            # There is not enough capacity for all tasks. If the node returns soon, so does the
+            # service.
             return self.serves and self.is_only and not returns
         return self.serves and move.outcome is not moves.Outcome.MOVED
 
@@ -73,7 +78,7 @@ def find_presence(
     node_id: str,
     host_time: datetime.datetime,
 ) -> Presence:
-    """Return what a service has on a node, whose clock says `host_time`."""
+    """Return the status of a service's tasks on a node. `host_time` is the node's current time."""
     running = [task for task in tasks if Task(task).keeps_running]
     here = [task for task in running if task.get("NodeID") == node_id]
 
@@ -92,10 +97,10 @@ async def refuse_lost_data(
     node_id: str,
     warn: Callable[[str], None],
 ) -> None:
-    """Raise `Refused` if a lasting drain would make services leave their data behind.
+    """Raise `Refused` if permanently draining a node would separate services from their data.
 
-    For a node that leaves, the swarm's own resource has checked this already: for all
-    nodes together, before any of them changes.
+    For nodes that leave the swarm, the swarm resource has already run this check, for all nodes
+    together and before any node changes.
     """
     losses = list(data_loss.judge_drain(await copies.read_swarm(client), node_id))
     try:
@@ -114,11 +119,11 @@ async def evacuate(
     progress: Callable[[str], None],
     warn: Callable[[str], None],
 ) -> None:
-    """Move all replicated services off a node, and wait until their new tasks run.
+    """Move all replicated services off a node and wait until their new tasks are running.
 
-    A service that cannot run elsewhere (placement) stays until the drain: a move would
-    only stop it earlier. So does one with its data here if the node `returns`. Raises a
-    `ResourceError` if a drain would stop a healthy service.
+    A service whose placement rules allow no other node stays until the drain, because moving it
+    would only stop it sooner. If the node is coming back (`returns`), services with local data stay
+    too. Raises `ResourceError` if the drain would stop a healthy service.
     """
     services = await _list_services_on(client, node_id, "Replicated")
     if not returns:
@@ -135,8 +140,8 @@ async def evacuate(
     }
     progress(f"moving {', '.join(moving) or 'nothing'}")
 
-    # The times of the tasks are by the clock of their host. If the host does not answer,
-    # a manager's clock must do.
+    # Task timestamps come from their host's clock. If the host is unreachable, fall back to a
+    # manager's clock.
     try:
         engine = await client.hosts.engine(host)
         info = await engine.request("GET", "/info")
@@ -182,9 +187,9 @@ async def _refuse_last_of_platform(
     host: str,
     node_id: str,
 ) -> None:
-    """Raise a `ResourceError` if only their platforms keep services off the other nodes.
+    """Raise `ResourceError` if a service cannot move only because other nodes' platforms differ.
 
-    Unlike a constraint, that is nothing that somebody has asked for.
+    Unlike a placement constraint, a platform mismatch is not a restriction that the user intended.
     """
     nodes = await client.request("GET", "/nodes")
     others = [node for node in nodes if node["ID"] != node_id]
@@ -214,9 +219,10 @@ async def _find_and_hold_staying(
     *,
     returns: bool,
 ) -> list[ApiObject]:
-    """List the services that stay until the drain.
+    """List the services that stay on a node until it is drained, because they cannot move.
 
-    If the node `returns`, the services with their data on it stay too, and are held there.
+    If the node is coming back (`returns`), services with local data stay too, and are pinned to the
+    node with a placement constraint.
     """
     nodes = await client.request("GET", "/nodes")
     tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
@@ -224,7 +230,7 @@ async def _find_and_hold_staying(
 
     staying = []
     for service in services:
-        # An interrupted run may have excluded the node or held the service here.
+        # An interrupted run may have left a constraint that excludes or requires this node.
         spec = copy.deepcopy(service["Spec"])
         constraints.free_from_node(spec, node_id)
         used = {
@@ -249,7 +255,7 @@ async def _move(
     host_time: datetime.datetime,
     seconds: float,
 ) -> tuple[Presence, moves.Move]:
-    """Move one service off a node; return what it had there, and how the move ended."""
+    """Move a service off a node, and return its earlier status there and the move's result."""
     service_id = service["ID"]
     exclude = functools.partial(constraints.exclude_node, node_id=node_id)
     presence = Presence(serves=False, is_only=False)
@@ -273,9 +279,9 @@ async def _move(
 
 
 async def take_back(client: SwarmClient, node_id: str, seconds: float) -> None:
-    """Let the services return to a node that is not drained after all.
+    """Roll back an evacuation, allowing the services to run on the node again.
 
-    Wait until those that had stopped run again.
+    Wait until the services that had stopped are running again.
     """
     tasks = await convergence.list_tasks(client, {})
     alive = {task["ServiceID"] for task in tasks if Task(task).keeps_running}
@@ -283,7 +289,7 @@ async def take_back(client: SwarmClient, node_id: str, seconds: float) -> None:
     for service in await client.request("GET", "/services") or []:
         is_excluded = node_id in constraints.list_excluded_nodes(service["Spec"])
         if is_excluded and service["ID"] not in alive:
-            # Elsewhere it would fail again.
+            # Pin the service to this node, because it would fail again elsewhere.
             path = f"/services/{service['ID']}"
             await ignore_missing(client.change(path, hold))
     await release(client, node_id, seconds)
@@ -316,10 +322,10 @@ async def await_drained(
     seconds: float,
     warn: Callable[[str], None],
 ) -> None:
-    """Wait until a drained node runs no task.
+    """Wait until no task is running on a drained node.
 
-    A drain does not stop the tasks of jobs. The run of a scheduled one may take hours, and
-    has a successor anyway, so it gets until the deadline and is then left to its fate.
+    A drain does not stop job tasks. A scheduled job may run for hours and will run again anyway, so
+    if only scheduled jobs remain at the deadline, log a warning and return.
     """
     try:
         await await_end(client, node_id, None, f"the tasks of node '{host}'", seconds)
@@ -348,9 +354,9 @@ async def await_end(
     what: str,
     seconds: float,
 ) -> None:
-    """Wait until a node runs no task of these services (None: of any service).
+    """Wait until a node's tasks of the given services have stopped (all services if None).
 
-    The deadline is `seconds`, or later if the tasks' own stop grace period is longer.
+    The timeout is `seconds`, extended if the tasks' stop grace period requires it.
     """
 
     async def list_running() -> list[Any]:
@@ -367,11 +373,11 @@ async def await_end(
 
 
 async def release(client: SwarmClient, node_id: str, seconds: float) -> None:
-    """Remove our constraints about a node from all services; tasks stay where they are.
+    """Remove a node's evacuation constraints from all services, without moving any task.
 
-    If the node takes tasks, services start again that the drain has ended for good. Those
-    that were held there must run first: their tasks could still start elsewhere. One that
-    does not run in time stays held until its next change.
+    If the node accepts tasks, also restart the services that the drain left stopped. A service
+    pinned to the node is then unpinned only once it is running, because its tasks could otherwise
+    start elsewhere. If it does not start in time, it stays pinned until its next update.
     """
     nodes = await client.request("GET", "/nodes")
     takes_tasks = any(
@@ -401,9 +407,9 @@ async def release(client: SwarmClient, node_id: str, seconds: float) -> None:
 
 
 async def _await_complete(client: SwarmClient, service_id: str, seconds: float) -> bool:
-    """Wait until all tasks of a service run, and return whether they do in time.
+    """Wait for a service to converge, and return whether it did so within `seconds`.
 
-    A service that was deleted counts as complete.
+    A deleted service counts as converged.
     """
     waiter = waiting.Waiter("a service to return", seconds)
     try:

@@ -1,4 +1,4 @@
-"""The membership of one host: takes snapshots for `planner`, and performs its plans."""
+"""Observes a host's swarm membership for `planner`, and performs the planned actions."""
 
 import contextlib
 import math
@@ -31,14 +31,14 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 
 LISTEN_ADDRESS = "0.0.0.0:2377"
 _GONE_SECONDS = 60
-# An engine needs seconds to return after a restart, and the managers notice late that a
-# machine has died.
+# A Docker engine takes seconds to rejoin after a restart, and the managers detect a dead VM only
+# after a delay.
 _SETTLE_SECONDS = 60
 _DOWN_SECONDS = 15
 # Long enough for an election, and for an SSH connection that fails twice.
 _CERTAIN_SECONDS = 90
-# The engine's answers (moby, daemon/cluster/errors.go); both have status 503, so only
-# the text tells them apart.
+# Docker's error messages (moby, daemon/cluster/errors.go). The first two both have status 503, so
+# only the text distinguishes them.
 _NO_MEMBER = "not part of a swarm"
 _STILL_MANAGER = "participating as a manager"
 _JOIN_CONTINUES = "Timeout was reached before node joined"
@@ -56,7 +56,7 @@ _WAITS = {
 
 
 class Membership:
-    """The membership of one host."""
+    """Reads and changes the swarm membership of one host."""
 
     def __init__(
         self,
@@ -85,7 +85,10 @@ class Membership:
         self.has_asked_to_join = False
 
     async def take_snapshot(self) -> Snapshot:
-        """Read the present state, once host and managers agree or have had time to."""
+        """Return the membership state once the host and the managers agree on it.
+
+        If they still disagree at the timeout, return the last state seen.
+        """
         waiter = waiting.Waiter("the host and the managers to agree", _SETTLE_SECONDS)
         last: Snapshot | None = None
         try:
@@ -110,7 +113,7 @@ class Membership:
             return last
 
     async def perform(self, actions: Sequence[Action]) -> None:
-        """Perform actions in order; after an interruption, each can run again."""
+        """Perform the actions in order. Each action is safe to retry after an interruption."""
         client = self._client
         seconds = self._seconds
         for action in actions:
@@ -133,7 +136,7 @@ class Membership:
                 case Verb.AWAIT_GONE:
                     await self._await_gone(argument)
                 case Verb.REMOVE:
-                    # By force, since the managers list a node that has just left as
+                    # Force the removal, because the managers list a node that has just left as
                     # ready until they miss its heartbeats.
                     path = f"/nodes/{argument}"
                     removal = client.request("DELETE", path, query={"force": "true"})
@@ -194,16 +197,16 @@ class Membership:
                     assert_never(action.verb)
 
     async def find_node(self) -> Node | None:
-        """Return the managers' entry for the node id that the host's engine reports."""
+        """Return this host's swarm node, looked up by the id that its Docker engine reports."""
         engine = await self._client.inspect(self._host)
         if engine is None or not engine.node_id:
             return None
         return await self._find(engine.node_id)
 
     async def label_if_down(self, node_id: str, labels: Mapping[str, str]) -> bool:
-        """Set the labels of a node that is down, which needs only the managers.
+        """Set the labels of a node that is down, without contacting its host.
 
-        Return False, and do nothing, unless the swarm lists it as down.
+        Return False and change nothing if the swarm does not list the node as down.
         """
         node = await self._find(node_id)
         if node is None or node.ready:
@@ -228,7 +231,7 @@ class Membership:
     async def _change_own(self, **fields: Any) -> None:
         engine = await self._client.inspect(self._host)
         if engine is None:
-            # The managers can empty a host that does not answer over SSH.
+            # The managers can drain a host even if it is unreachable over SSH.
             nodes = await self._client.list_nodes()
             node_id = _find_id(nodes, self._host)
         else:
@@ -254,7 +257,7 @@ class Membership:
         try:
             await engine.request("POST", "/swarm/join", body=body)
         except EngineError as error:
-            # The engine continues by itself, and the next action waits for the node.
+            # Docker continues the join in the background, and the next action waits for the node.
             if _JOIN_CONTINUES not in str(error):
                 raise
 
@@ -264,7 +267,7 @@ class Membership:
             try:
                 return await leave_swarm(self._client, self._host, by_force=False)
             except EngineError as error:
-                # The engine of a demoted manager learns of it a moment after the managers.
+                # A demoted node learns of its new role slightly later than the managers.
                 if _STILL_MANAGER not in str(error):
                     raise
             await waiter.pause("still a manager")
@@ -292,7 +295,8 @@ class Membership:
             node = await self.find_node()
             if node is None:
                 await waiter.pause("not listed")
-            # A manager must also be back in the consensus before another one may be missing.
+            # A manager must also have rejoined the Raft consensus before another manager may go
+            # down.
             elif node.ready and (node.role is Role.WORKER or node.reachable):
                 return
             else:
@@ -301,7 +305,7 @@ class Membership:
     async def _await_gone(self, node_id: str) -> None:
         """Wait until a node is down.
 
-        Raises a `ResourceError` if it stays alive: it may belong to another machine.
+        Raises `ResourceError` if the node stays up, because it may belong to a different machine.
         """
         # The managers notice that a machine has died once it misses a few heartbeats.
         what = f"node '{self._host}' to be listed as down"
@@ -321,13 +325,16 @@ class Membership:
 
     async def _demote(self, node_id: str) -> None:
         await self._change(node_id, Role=Role.WORKER.value)
-        # It must leave the managers' consensus before it can leave the swarm.
+        # The node must leave the Raft consensus before it can leave the swarm.
         waiter = waiting.Waiter(f"node '{self._host}' to be a worker", self._seconds)
         while (node := await self._find(node_id)) and node.manager_address:
             await waiter.pause("still a manager")
 
     async def _await_services(self, leaving: str) -> None:
-        """Wait until the other nodes serve in place of `leaving`; all, if it is empty."""
+        """Wait until the other nodes are ready to take over from the node `leaving`.
+
+        If `leaving` is empty, wait until all nodes are serving.
+        """
         client = self._client
         if leaving:
             what = f"the other nodes to serve before '{self._host}' leaves"
@@ -341,8 +348,8 @@ class Membership:
             tasks = await client.request("GET", "/tasks") or []
             nodes = await client.request("GET", "/nodes")
 
-            # Nothing may be awaited from here on: another node could retire between our
-            # look at `retired` and our own entry in it.
+            # Do not await between reading `retired` and adding this node to it. Another node could
+            # retire in between.
             ages = successors.Ages(client.first_seen, waiting.get_time(), managers_now)
             missing = successors.list_missing(
                 services,
@@ -365,9 +372,10 @@ class Membership:
         await self._traffic.resume()
 
     async def _evacuate(self, node_id: str, *, returns: bool) -> None:
-        """Move the services away.
+        """Move the replicated services off the node.
 
-        If one of them cannot move, return the node to service, which restores that one.
+        If a move fails, reactivate the node so that the service can run there again, then re-raise
+        the error.
         """
         try:
             await evacuation.evacuate(
@@ -381,7 +389,7 @@ class Membership:
             )
         except kit.ResourceError:
             self._progress("the node returns to service")
-            # The next run finds what this leaves undone.
+            # If this rollback fails, the next run detects the unfinished work.
             with contextlib.suppress(kit.ResourceError):
                 await self._change_own(Availability="active")
                 await evacuation.take_back(self._client, node_id, self._seconds)
@@ -390,10 +398,10 @@ class Membership:
 
 
 async def find_member(client: SwarmClient, host: str, node_id: str) -> Node | None:
-    """Return the ready node of a host; None if the host has left or never joined.
+    """Return a host's node once it is ready, or None if the host has left or never joined.
 
-    `node_id` is empty if nobody knows it. Raises `DeadlineReached` if the host may
-    still belong to the swarm.
+    `node_id` is empty if unknown. Raises `DeadlineReached` if the host is not ready but may still
+    belong to the swarm.
     """
     down_since = math.inf
     waiter = waiting.Waiter(f"node '{host}' to answer or to be gone", _CERTAIN_SECONDS)
@@ -417,14 +425,14 @@ async def find_member(client: SwarmClient, host: str, node_id: str) -> Node | No
         node_state = "ready" if node and node.ready else "not ready"
         waiter.last_seen = f"the host is {host_state}, its node {node_state}"
         if node is None:
-            # In another state, the engine continues an interrupted join by itself.
+            # In any other state, Docker resumes an interrupted join automatically.
             if engine is None or engine.state is LocalState.ACTIVE:
                 return None
         elif engine is not None:
             if node.ready:
                 return node
         else:
-            # The host does not answer. It may be restarting, so it has not left.
+            # The host is unreachable. It may be restarting, so do not assume that it has left.
             if node.ready:
                 down_since = math.inf
             elif down_since == math.inf:
@@ -443,7 +451,7 @@ def _find_id(nodes: Sequence[Node], host: str) -> str:
 
 
 async def leave_swarm(client: SwarmClient, host: str, *, by_force: bool) -> None:
-    """Make a host leave its swarm; it is no error if it has left in an earlier run."""
+    """Make a host leave its swarm, succeeding if it has already left."""
     engine = await client.hosts.engine(host)
     query = {"force": "true"} if by_force else {}
     try:
@@ -454,7 +462,7 @@ async def leave_swarm(client: SwarmClient, host: str, *, by_force: bool) -> None
 
 
 async def find_address(client: SwarmClient, host: str) -> str:
-    """Return a host's address on its subnet: its own end of the SSH connection."""
+    """Return a host's IP address on its subnet, read from its end of the SSH connection."""
     output = await client.hosts.run(host, 'echo "$SSH_CONNECTION"')
     words = output.split()
     if len(words) != 4:

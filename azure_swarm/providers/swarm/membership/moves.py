@@ -1,4 +1,4 @@
-"""The move of a service away from a node: how far it is, and how it ended."""
+"""Tracks the progress and the outcome of moving a service's tasks off a node."""
 
 import dataclasses
 import enum
@@ -12,14 +12,14 @@ from azure_swarm.providers.swarm.transport.absence import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
-# While tasks move, old and new ones need room, so a shortage may pass.
+# Old and new tasks both need capacity during a move, so a shortage may be transient.
 _SHORTAGE_SECONDS = 30
-# While no manager answers, the state of the tasks is unknown.
+# While no manager responds, the state of the tasks is unknown.
 _TRANSIENT = (waiting.DeadlineReached, NoManager, QuorumLost, HostUnreachable)
 
 
 class Outcome(enum.Enum):
-    """How the move of a service ended."""
+    """The possible outcomes of moving a service off a node."""
 
     MOVED = "moved"
     NOWHERE = "nowhere"
@@ -29,7 +29,7 @@ class Outcome(enum.Enum):
 
 @dataclasses.dataclass(frozen=True)
 class Move:
-    """The result of a move: its outcome, and the reason."""
+    """The outcome of moving a service off a node, and the reason for it."""
 
     outcome: Outcome
     text: str = ""
@@ -37,7 +37,7 @@ class Move:
 
 @dataclasses.dataclass(frozen=True)
 class Progress:
-    """A service during its move."""
+    """The progress of moving a service off a node."""
 
     left: int
     """How many tasks are still on the node."""
@@ -53,7 +53,7 @@ def judge_move(
     node_id: str,
     baseline: judgement.Baseline,
 ) -> Progress:
-    """Return how far a move is, from the present state of the service."""
+    """Evaluate the progress of moving a service off a node, based on its current state."""
     result = judgement.judge(service, tasks, nodes, baseline)
     alive = judgement.list_alive(tasks, nodes)
     left = [task for task in alive if task.get("NodeID") == node_id]
@@ -77,14 +77,14 @@ async def wait_until_moved(
     *,
     seconds: float,
 ) -> Move:
-    """Wait until all tasks of a service run on other nodes, or clearly will not.
+    """Wait until a service's tasks have all moved off a node, or the move fails or times out.
 
-    Each task that ends on the node extends the deadline by `seconds` and one step of the
-    update.
+    Whenever a task stops on the node, the timeout restarts at `seconds` plus the duration of one
+    rolling-update step.
     """
     deadline = waiting.get_time() + seconds
     fewest_left = math.inf
-    # When there was last room for the tasks, or one of them left the node.
+    # The last time that capacity was sufficient or a task left the node.
     had_room = waiting.get_time()
     waiter = waiting.Waiter("tasks to move", math.inf)
     while True:

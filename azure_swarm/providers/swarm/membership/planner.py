@@ -1,4 +1,4 @@
-"""The rules of membership: pure functions that plan the way to the wanted state.
+"""Pure functions that plan the actions that bring a swarm node to its desired state.
 
 `membership.py` takes the snapshots and performs the actions.
 Every rule has a case in tests/unit/providers/membership/planner/.
@@ -15,7 +15,7 @@ from azure_swarm.providers.swarm.membership.quorum import Refused
 
 
 class Verb(enum.Enum):
-    """A kind of action."""
+    """The kind of an action in a membership plan."""
 
     JOIN = "join"
     LEAVE = "leave"
@@ -45,7 +45,7 @@ class Verb(enum.Enum):
     REMOVE = "remove"
 
 
-# These need SSH to the host; the managers do the others.
+# These actions need SSH access to the host. The other steps of leaving go through the managers.
 _ON_HOST = (Verb.STOP_TRAFFIC, Verb.AWAIT_REQUESTS, Verb.LEAVE)
 
 
@@ -62,7 +62,7 @@ class Action:
 
 @dataclasses.dataclass(frozen=True)
 class Snapshot:
-    """The present state: the swarm's id and nodes, and the host's own engine."""
+    """The current state: the swarm's id and nodes, and the status of the host's Docker engine."""
 
     cluster_id: str
     nodes: Sequence[Node]
@@ -73,7 +73,7 @@ class Snapshot:
 
 @dataclasses.dataclass(frozen=True)
 class NodeSpec:
-    """The wanted state of a node; `availability` is active, pause or drain."""
+    """The desired state of a node; `availability` is active, pause or drain."""
 
     host: str
     role: Role
@@ -82,9 +82,9 @@ class NodeSpec:
 
 
 def is_settled(wanted: NodeSpec, snapshot: Snapshot) -> bool:
-    """True unless the state is about to change by itself.
+    """Return whether the membership state is stable enough to plan from.
 
-    It does so if the host or a manager restarts, joins, or has just died.
+    The state is unstable while the host or a manager is restarting, is joining or has just died.
     """
     engine = snapshot.engine
     if wanted.role is Role.MANAGER and quorum.is_changing(snapshot.nodes):
@@ -96,14 +96,14 @@ def is_settled(wanted: NodeSpec, snapshot: Snapshot) -> bool:
         )
     node = _find_by_id(engine.node_id, snapshot.nodes)
     if engine.state is LocalState.PENDING:
-        # The engine continues a join by itself, and returns to its swarm unless that
-        # has forgotten it.
+        # Docker finishes a join automatically. It also reconnects to its swarm, unless the swarm no
+        # longer lists the node.
         return engine.node_id != "" and node is None
     return engine.state is not LocalState.ACTIVE or node is None or node.ready
 
 
 def plan_join(wanted: NodeSpec, snapshot: Snapshot) -> list[Action]:
-    """Plan how a host becomes the wanted node, whether or not it is a member."""
+    """Plan the actions that join a host to the swarm, or update its node if it is a member."""
     engine = snapshot.engine
     if engine is None:
         raise Refused(f"Host '{wanted.host}' cannot join: it cannot be reached.")
@@ -130,8 +130,8 @@ def plan_join(wanted: NodeSpec, snapshot: Snapshot) -> list[Action]:
         # End an interrupted join, or a membership that the managers no longer list.
         actions.append(Action(Verb.LEAVE_BY_FORCE))
 
-    # Remove the entries of dead machines: those of the same name and, before a manager
-    # joins, unwanted managers. Such a manager goes if it has a successor, or if the quorum
+    # Remove the nodes of dead machines: nodes with this hostname and, before a manager joins,
+    # obsolete managers. An obsolete manager is removed if it has a replacement, or if the quorum
     # would otherwise depend on the new manager.
     managers = snapshot.wanted_managers
     quorum_is_tight = not quorum.allows_change(snapshot.nodes)
@@ -177,14 +177,17 @@ def _find_by_id(node_id: str, nodes: Sequence[Node]) -> Node | None:
 
 
 def _is_obsolete(node: Node, wanted_managers: Sequence[str]) -> bool:
-    """True for a dead, unwanted manager. Until it is removed, it counts in every quorum."""
+    """Return whether a node is a dead manager that is no longer among the desired managers.
+
+    Until it is removed, it still counts towards the size of the quorum.
+    """
     if node.role is not Role.MANAGER or node.ready or node.reachable:
         return False
     return not host_names.matches_any(node.hostname, wanted_managers)
 
 
 def _has_successor(node: Node, wanted: Sequence[str]) -> bool:
-    """True if any generation of the node's host is wanted, its own included."""
+    """Return whether `wanted` contains the node's host, ignoring generations in host names."""
     successors = [host_names.strip_generation(name) for name in wanted]
     host = host_names.strip_generation(node.hostname)
     return host_names.matches_any(host, successors)
@@ -196,12 +199,12 @@ def list_leftovers(
     former_managers: Sequence[str] = (),
     known_hosts: Sequence[str] = (),
 ) -> list[Node]:
-    """List dead nodes that are no longer wanted, and nodes that never finished joining.
+    """List obsolete dead nodes, and nodes that never finished joining and so have no hostname.
 
-    The latter have no hostname. A manager that somebody else has added is not listed: it
-    may only be restarting. Nor are the known hosts (wanted ones, and those in the state),
-    which leave by themselves. A worker that is another generation of a known host has
-    joined in an interrupted `up`.
+    Managers added by someone else are excluded, because they may only be restarting. Known hosts
+    (desired, or in the state) are excluded because they leave through their own resources. A dead
+    worker that is another generation of a known host is included: it joined during an interrupted
+    `up`.
     """
 
     def is_leftover(node: Node) -> bool:
@@ -218,9 +221,9 @@ def list_leftovers(
 
 
 def list_replaced(nodes: Sequence[Node], hosts: Iterable[str]) -> list[Node]:
-    """List living nodes whose later generations are among these hosts.
+    """List the ready nodes that have been replaced by a later generation in `hosts`.
 
-    An `up` that failed has not deleted them yet.
+    Such nodes remain when an `up` fails before deleting them.
     """
     names = list(hosts)
     return [
@@ -233,19 +236,22 @@ def list_replaced(nodes: Sequence[Node], hosts: Iterable[str]) -> list[Node]:
 
 
 def _remove_dead(node: Node, snapshot: Snapshot) -> list[Action]:
-    """Plan the removal of a node once it is down: a running machine must leave by itself."""
+    """Plan to wait until a node is down, and then remove it from the swarm.
+
+    A running machine is not removed this way. It must leave the swarm itself.
+    """
     actions = [Action(Verb.AWAIT_GONE, node.node_id)]
     if node.role is Role.MANAGER and not quorum.is_left_out(node):
         quorum.refuse_lost_quorum(node, snapshot.nodes)
         actions.append(Action(Verb.DEMOTE, node.node_id))
-    # It may have died while it was emptied, which leaves constraints.
+    # If the node died while being drained, services still have evacuation constraints.
     actions.append(Action(Verb.RELEASE, node.node_id))
     actions.append(Action(Verb.REMOVE, node.node_id))
     return actions
 
 
 def _plan_change(wanted: NodeSpec, node: Node, snapshot: Snapshot) -> list[Action]:
-    """Plan the changes to a member; they also undo an interrupted leave or restart."""
+    """Plan the updates to an existing node, including undoing an interrupted leave or restart."""
     actions = []
     differs = node.availability != wanted.availability
     if differs and wanted.availability == "drain":
@@ -284,14 +290,14 @@ def _plan_change(wanted: NodeSpec, node: Node, snapshot: Snapshot) -> list[Actio
 
 
 def _remove_obstacles(leaving: Node, snapshot: Snapshot) -> list[Action]:
-    """Remove dead managers if the others would have no quorum with them.
+    """Plan the removal of dead managers that would break the quorum when `leaving` is demoted.
 
-    Raises `Refused` if they are still wanted.
+    Raises `Refused` if the dead managers are still among the desired managers.
     """
     if quorum.allows_change(snapshot.nodes):
         return []
 
-    # A wanted manager leaves only if the whole swarm ends.
+    # A desired manager leaves only when the whole swarm is destroyed.
     swarm_ends = host_names.matches_any(leaving.hostname, snapshot.wanted_managers)
     wanted = [] if swarm_ends else snapshot.wanted_managers
     managers = quorum.list_managers(snapshot.nodes)
@@ -310,7 +316,7 @@ def _with_quorum(action: Action) -> list[Action]:
 
 
 def _drain(node: Node) -> list[Action]:
-    """Drain a node without losing a request."""
+    """Plan the actions that drain a node without dropping requests."""
     return [
         *_end_traffic(node),
         Action(Verb.EVACUATE, node.node_id),
@@ -321,21 +327,21 @@ def _drain(node: Node) -> list[Action]:
 
 
 def _end_traffic(node: Node) -> list[Action]:
-    """End the traffic to a node: the other nodes must serve before this one stops."""
+    """Plan the actions that stop traffic to a node once the other nodes are serving."""
     return [
         Action(Verb.AWAIT_OTHERS, node.node_id),
         Action(Verb.STOP_TRAFFIC),
-        # A paused node gets no tasks from other nodes that leave. It also tells the
-        # next run that this one has begun, so it comes before the wait, which may fail.
+        # A paused node does not receive tasks from other leaving nodes. The pause also tells the
+        # next run that the drain has begun, so it precedes the wait, which may fail.
         Action(Verb.SET_AVAILABILITY, "pause"),
         Action(Verb.AWAIT_REQUESTS),
     ]
 
 
 def plan_leave(host: str, node_id: str, snapshot: Snapshot) -> list[Action]:
-    """Plan how a node leaves without losing a request or the quorum.
+    """Plan the actions that remove a node without dropping requests or losing quorum.
 
-    If the node is dead, the managers remove it.
+    A dead node is removed through the managers.
     """
     nodes = snapshot.nodes
     engine = snapshot.engine
@@ -370,10 +376,10 @@ def plan_leave(host: str, node_id: str, snapshot: Snapshot) -> list[Action]:
         and engine.state is not LocalState.INACTIVE
     )
     if not node.ready:
-        # Its engine may run on without the managers.
+        # The host's Docker engine may still be running, disconnected from the managers.
         leave = [Action(Verb.LEAVE_BY_FORCE)] if is_member else []
         return [*leave, *_remove_dead(node, snapshot)]
-    # Without SSH, the managers can still empty the node, but only if its id is certain.
+    # Without SSH, the managers can still drain the node, but only if its id is certain.
     is_silent = engine is None and node.node_id == node_id
     if not is_member and not is_silent:
         return _remove_dead(node, snapshot)
@@ -387,8 +393,8 @@ def plan_leave(host: str, node_id: str, snapshot: Snapshot) -> list[Action]:
     if node.role is Role.MANAGER:
         actions += _remove_obstacles(node, snapshot)
     elif all(other.role is Role.MANAGER for other in staying):
-        # The managers take over from the last worker, and the load balancer may have got
-        # to know them only now.
+        # The managers take over traffic from the last worker, and may only just have been added to
+        # the load balancer.
         actions.append(Action(Verb.AWAIT_PROBES))
     actions += _drain(node)
     if node.role is Role.MANAGER:
@@ -410,11 +416,11 @@ def may_start_leaving(
     waiting: Set[str],
     limit: int,
 ) -> bool:
-    """True if a worker may start to leave while others are `leaving` and `waiting`.
+    """Return whether a worker may start leaving, given the workers `leaving` and `waiting`.
 
-    At most `limit` leave at once, and each needs an active worker that takes over its
-    tasks; if there is none, one may leave alone. A worker that is no longer active need
-    not wait: an interrupted run has started to drain it, or it does not serve.
+    At most `limit` workers leave at a time, and each needs an active worker to take over its tasks.
+    If no such worker remains, they leave one at a time. An inactive worker never waits, because an
+    interrupted run has started draining it or it is not serving.
     """
     ready = {node.node_id for node in nodes if node.role is Role.WORKER and node.ready}
     inactive = {
@@ -433,9 +439,9 @@ def may_start_leaving(
 
 
 def order_restarts(hosts: Sequence[str], nodes: Sequence[Node]) -> list[str]:
-    """Order hosts for their restarts: workers, then managers, and the leader last.
+    """Sort hosts into restart order: workers, then managers, and the leader last.
 
-    That way there is one election at most.
+    This order causes at most one leader election.
     """
 
     def rank(host: str) -> tuple[bool, bool, str]:
@@ -448,11 +454,10 @@ def order_restarts(hosts: Sequence[str], nodes: Sequence[Node]) -> list[str]:
 
 
 def plan_restart(host: str, snapshot: Snapshot) -> list[Action]:
-    """Plan the actions before a restart of a host.
+    """Plan the actions that drain a host before it restarts.
 
-    Services that can run on other nodes leave first. A service with its data here stops
-    last, since it is down until the host is back. After an interruption, the actions can
-    be planned again.
+    Services that can run on other nodes move first. Services with local data stop last, because
+    they are down until the host is back. The actions can be planned again after an interruption.
     """
     node = _require_member(host, snapshot)
     if node.role is Role.MANAGER and not quorum.is_complete(snapshot.nodes):
@@ -477,9 +482,9 @@ def plan_restart(host: str, snapshot: Snapshot) -> list[Action]:
 
 
 def plan_return(wanted: NodeSpec, snapshot: Snapshot) -> list[Action]:
-    """Plan the actions after a restart, until the node serves again."""
+    """Plan the actions that return a node to service after its host has restarted."""
     node = _require_member(wanted.host, snapshot)
-    # It serves again whatever has become of the other managers meanwhile.
+    # The node returns to service regardless of the state of the other managers.
     actions = [Action(Verb.AWAIT_MEMBER)]
     if wanted.availability == "drain":
         actions.append(Action(Verb.KEEP_TRAFFIC_AWAY))

@@ -1,6 +1,6 @@
-"""The rules about a swarm's managers as a group, as pure functions.
+"""Pure functions that protect the managers' quorum and prevent a second swarm.
 
-Each has a case in tests/unit/providers/membership/planner/.
+Each rule has a case in tests/unit/providers/membership/planner/.
 
 https://docs.docker.com/engine/swarm/admin_guide/
 """
@@ -12,7 +12,7 @@ from azure_swarm.providers import kit
 
 
 class Refused(kit.ResourceError):
-    """A change would break a rule. The text names the rule and the remedy."""
+    """A membership change would break a safety rule. The message names the rule and the fix."""
 
 
 class Locked(Refused):
@@ -26,17 +26,17 @@ class Locked(Refused):
 
 
 def list_managers(nodes: Sequence[Node]) -> list[Node]:
-    """List the managers that take part in the consensus."""
+    """List the managers that take part in the Raft consensus."""
     return [
         node for node in nodes if node.role is Role.MANAGER and not is_left_out(node)
     ]
 
 
 def is_left_out(node: Node) -> bool:
-    """True if a node is listed as a manager but has no part in the consensus.
+    """Return whether a node that is listed as a manager is outside the Raft consensus.
 
-    A recovery from a lost quorum leaves such entries. They count in no quorum, and the
-    engine refuses to demote them.
+    Recovering from a lost quorum leaves such nodes behind. They do not count towards the quorum,
+    and Docker refuses to demote them.
     """
     return not node.ready and not node.manager_address
 
@@ -48,9 +48,9 @@ def is_last_manager(manager: Node, nodes: Sequence[Node]) -> bool:
 
 
 def has_quorum(nodes: Sequence[Node]) -> bool:
-    """True if one manager can join or leave now.
+    """Return whether one manager can safely join or leave now.
 
-    That needs a leader, and a quorum that does not depend on this manager.
+    This requires a leader, and a quorum that does not depend on that manager.
     """
     managers = list_managers(nodes)
     has_leader = sum(node.leader for node in managers) == 1
@@ -58,35 +58,37 @@ def has_quorum(nodes: Sequence[Node]) -> bool:
 
 
 def is_changing(nodes: Sequence[Node]) -> bool:
-    """True if a manager has just joined the consensus or left it.
+    """Return whether a manager has just joined or left the Raft consensus.
 
-    It is not reachable then, although its machine lives or the others think so.
+    Such a manager is listed as ready but unreachable. Its machine is running, or the other managers
+    still assume so.
     """
     return any(node.ready and not node.reachable for node in list_managers(nodes))
 
 
 def is_complete(nodes: Sequence[Node]) -> bool:
-    """True if there is a leader and no manager is missing, so that one may restart."""
+    """Return whether there is a leader and all managers are reachable, so that one may restart."""
     managers = list_managers(nodes)
     has_leader = sum(node.leader for node in managers) == 1
     return has_leader and all(node.reachable for node in managers)
 
 
 def allows_change(nodes: Sequence[Node]) -> bool:
-    """True if enough managers are reachable for one to join or leave.
+    """Return whether enough managers are reachable for one manager to join or leave.
 
-    Either none is missing, or the others have a majority without that one. So a dead
-    manager, whose own successor comes later, does not block the change of another one.
+    Either all managers are reachable, or a majority exists without the joining or leaving manager.
+    A dead manager that is replaced later therefore does not block changes to other managers.
     """
     managers = list_managers(nodes)
     reachable = sum(node.reachable for node in managers)
-    # The newcomer may fail, so it does not count. The result is the same for a manager that leaves.
+    # A joining manager may fail, so it does not count as reachable. The threshold is the same for a
+    # leaving manager.
     needed = (len(managers) + 1) // 2 + 1
     return reachable == len(managers) or reachable >= needed
 
 
 def refuse_lost_quorum(leaving: Node, nodes: Sequence[Node]) -> None:
-    """Raise `Refused` if the other managers have no majority among themselves."""
+    """Raise `Refused` unless a majority of the managers other than `leaving` is reachable."""
     others = [node for node in list_managers(nodes) if node.node_id != leaving.node_id]
     reachable = sum(node.reachable for node in others)
     needed = len(others) // 2 + 1
@@ -100,10 +102,10 @@ def refuse_lost_quorum(leaving: Node, nodes: Sequence[Node]) -> None:
 
 
 def must_start_swarm(engines: Mapping[str, EngineInfo | None]) -> bool:
-    """True if there is no swarm yet, False if a manager is in one that can be adopted.
+    """Return True if a swarm must be created, or False if an existing swarm can be adopted.
 
-    `engines` holds every wanted or known manager. Raises `Refused` if a new swarm could
-    be a second one.
+    `engines` covers every desired or known manager. Raises `Refused` if creating a swarm could
+    result in two swarms.
     """
     active = {
         host: engine
@@ -141,9 +143,9 @@ def must_start_swarm(engines: Mapping[str, EngineInfo | None]) -> bool:
         if engine.state is LocalState.LOCKED:
             raise Locked(host)
     for host, engine in known.items():
-        # An engine in error reports no id (moby, daemon/cluster/noderunner.go), so it may
-        # have belonged to a swarm. A pending one without an id never did: its join was
-        # interrupted before the managers assigned one.
+        # An engine in the error state reports no node id (moby, daemon/cluster/noderunner.go), so
+        # it may have belonged to a swarm. A pending engine without an id never did: its join was
+        # interrupted before the managers assigned the id.
         is_returning = engine.state is LocalState.PENDING and engine.node_id != ""
         if engine.state is LocalState.ERROR or is_returning:
             raise Refused(
@@ -155,7 +157,7 @@ def must_start_swarm(engines: Mapping[str, EngineInfo | None]) -> bool:
 
 
 def refuse_second_swarm(others: Mapping[str, EngineInfo | None]) -> None:
-    """Raise `Refused` if hosts other than a new swarm's managers are in one already."""
+    """Raise `Refused` if a host other than the new swarm's managers is already in a swarm."""
     members = sorted(
         host
         for host, engine in others.items()

@@ -1,6 +1,7 @@
-"""Which nodes must serve before another one leaves, as pure functions.
+"""Pure functions that determine which nodes must be serving before another node leaves.
 
-It also matters since when they serve: the load balancer sends a new host nothing at first.
+How long they have been serving also matters, because the load balancer does not send requests to a
+new host immediately.
 """
 
 import dataclasses
@@ -13,23 +14,23 @@ from azure_swarm.engine_api.nodes import read_hostname
 # The clocks of hosts may differ by minutes, but not by an hour.
 _LONGEST_DIFFERENCE = 3_600
 read_time = datetime.datetime.fromisoformat
-"""Reads a time as the engine writes it; of its nanoseconds, the microseconds stay."""
+"""Parses a Docker timestamp, truncating nanoseconds to microseconds."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Ages:
-    """How long nodes have served.
+    """Measures how long nodes have been serving.
 
-    Their clocks may differ by minutes, so a short age is measured with our own clock.
+    Host clocks may differ by minutes, so short durations are measured with the local clock.
     """
 
     first_seen: dict[tuple[str, str], float]
-    """When this run first saw a node serve, by its id and the start that it reports."""
+    """When this run first saw each node serving, keyed by node id and reported start time."""
     now: float
     managers_now: datetime.datetime
 
     def measure(self, node_id: str, since: str) -> float:
-        """Return for how many seconds a node has served at least."""
+        """Return a lower bound, in seconds, for how long a node has been serving."""
         first_seen = self.first_seen.setdefault((node_id, since), self.now)
         observed = self.now - first_seen
         claimed = (self.managers_now - read_time(since)).total_seconds()
@@ -46,12 +47,13 @@ def list_missing(
     ages: Ages,
     ready_seconds: float,
 ) -> list[str]:
-    """List, as "<service> on <node>", what must serve before the node `leaving` may go.
+    """List each "<service> on <node>" that must still become ready before `leaving` may leave.
 
-    A service that does not serve there needs no successor. Without a `leaving` node,
-    global services must run on all of their nodes; one that has several nodes and runs
-    on none is ignored. With published ports, a node must have served for `ready_seconds`,
-    since the load balancer sends it nothing before. `retired` nodes get no more requests.
+    A service that is not served by the leaving node needs no replacement. If `leaving` is empty,
+    global services must run on all their eligible nodes, except that a service with several
+    eligible nodes and no running task is ignored. For a service with published ports, a node must
+    have been serving for `ready_seconds`, because the load balancer does not use it sooner.
+    `retired` nodes are skipped, because they no longer receive requests.
     """
     names = {node["ID"]: read_hostname(node) or node["ID"] for node in nodes}
     staying = [
@@ -75,9 +77,9 @@ def _list_successors(
     staying: Sequence[ApiObject],
     leaving: str,
 ) -> dict[str, str]:
-    """Return the ids of the nodes that must serve, with the time since when they do.
+    """Map the id of each node that must provide a service to the time it started serving.
 
-    An empty time means that a node does not serve yet. An empty id stands for any node.
+    An empty time means that the node is not serving yet. An empty id stands for any node.
     """
     wanted = [
         task
@@ -108,12 +110,12 @@ def _list_successors(
             if constraints.takes_tasks(node)
         }
 
-    # A task that waits for room has no node.
+    # A task that is waiting for capacity has no node.
     others = {task.get("NodeID") or leaving for task in wanted} - {leaving}
     if leaving not in running or not others or not eligible:
         return {}
     successors = {
         node_id: running.get(node_id, "") for node_id in eligible if node_id in others
     }
-    # If all others are leaving too, one of them must have moved first.
+    # If all other tasks are also on leaving nodes, one task must move first.
     return successors or {"": ""}

@@ -1,7 +1,7 @@
-"""Stops the requests that a load balancer sends to a host, before its tasks stop.
+"""Takes a host out of load balancer rotation before its tasks stop.
 
-While a file exists on the host, azure_swarm/boot/files/readiness.py answers that the
-host is not ready.
+While a marker file exists on the host, azure_swarm/boot/files/readiness.py responds that the host
+is not ready.
 """
 
 import asyncio
@@ -12,17 +12,17 @@ from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _LEAVING = "/run/azure-swarm/leaving"
-# `reboot` writes this file before it empties a host, and removes it when the host
+# `reboot` writes this file before it drains a host, and removes it when the host
 # serves again.
 _RESTARTING = "/var/lib/azure-swarm/restarting"
-# A restart clears /run, and systemd creates the file anew if this one says so
-# (tmpfiles.d; %t is /run).
+# A restart clears /run. This tmpfiles.d file makes systemd recreate the `_LEAVING` marker (%t is
+# /run).
 _LASTING = "/etc/tmpfiles.d/azure-swarm.conf"
 _MARGIN_SECONDS = 30
 
 
 class Traffic:
-    """The traffic of one host."""
+    """Stops and resumes the load balancer's traffic to one host."""
 
     def __init__(
         self,
@@ -41,7 +41,7 @@ class Traffic:
     async def stop(self) -> None:
         """Make the host report to the load balancer that it is not ready."""
         folder = _LEAVING.rpartition("/")[0]
-        # If an interrupted run has created the file, the time of that run counts.
+        # If an interrupted run already created the marker, keep its timestamp.
         command = (
             f"sudo mkdir -p {folder} && (test -e {_LEAVING} || sudo touch {_LEAVING}) "
             f"&& stat -c %Y {_LEAVING}"
@@ -50,27 +50,27 @@ class Traffic:
         self._since = float(timestamp)
 
     async def keep_away(self) -> None:
-        """Stop the traffic to a host that stays a member, also after restarts."""
+        """Keep a swarm member out of load balancer rotation, even across reboots."""
         await self.stop()
         line = f"f %t/{_LEAVING.removeprefix('/run/')}"
-        # An existing host may have another init than systemd.
+        # A pre-existing host may use an init system other than systemd.
         folder = _LASTING.rpartition("/")[0]
         command = f"test ! -d {folder} || sudo sh -c \"echo '{line}' > {_LASTING}\""
         await self._client.hosts.run(self._host, command)
 
     async def await_end(self) -> None:
-        """Wait until the load balancer sends no more requests, if it sends any."""
+        """Wait for the load balancer to stop sending requests, unless the swarm has no services."""
         if await self._gets_requests():
             await self.await_silence()
 
     async def await_silence(self) -> None:
-        """Wait as long as a load balancer may go on sending requests."""
+        """Wait out the drain period, during which the load balancer may still send requests."""
         if not self._drain_seconds:
             return
         what = "the load balancer to stop sending requests"
         waiter = waiting.Waiter(what, self._drain_seconds + _MARGIN_SECONDS)
         while True:
-            # The file's time is by the host's clock, so compare with that.
+            # The marker's timestamp comes from the host's clock, so compare it with that clock.
             now = float(await self._client.hosts.run(self._host, "date +%s"))
             age = now - self._since
             if age > self._drain_seconds:
@@ -78,8 +78,8 @@ class Traffic:
             await waiter.pause(f"{age:.0f} s")
 
     async def await_probes(self) -> None:
-        """Wait until the load balancer has found the hosts that take over."""
-        # We cannot see when it begins to use a host; we only know how long that takes.
+        """Give the load balancer's health probes time to detect the hosts that take over."""
+        # We cannot observe when the load balancer starts using a host, so wait a fixed time.
         if await self._gets_requests():
             await asyncio.sleep(self._ready_seconds)
 
@@ -89,13 +89,13 @@ class Traffic:
         return bool(await self._client.request("GET", "/services"))
 
     async def resume(self) -> None:
-        """Make the host report again whether it is ready."""
-        # This file goes first, or the traffic would stop again at some later restart.
+        """Remove the marker files that keep the host out of load balancer rotation."""
+        # Remove the tmpfiles.d file first, or a later restart could stop the traffic again.
         await self._client.hosts.run(self._host, f"sudo rm -f {_LASTING}")
         await self._client.hosts.run(self._host, f"sudo rm -f {_LEAVING}")
 
     async def end_restart(self) -> None:
-        """Forget an interrupted `reboot`: the host serves again."""
+        """Remove the marker of an interrupted `reboot`, now that the host is serving again."""
         command = f"test ! -e {_RESTARTING} || sudo unlink {_RESTARTING}"
         await self._client.hosts.run(self._host, command)
 
@@ -106,7 +106,7 @@ async def stop_serving(
     drain_seconds: float,
     warn: Callable[[str], None],
 ) -> None:
-    """Stop the traffic to a host when no manager answers; a failure is only a warning."""
+    """Stop the traffic to a host when no manager responds. A failure only logs a warning."""
     traffic = Traffic(client, host, drain_seconds=drain_seconds, ready_seconds=0)
     try:
         await traffic.stop()
@@ -121,18 +121,18 @@ async def gets_traffic(client: SwarmClient, host: str) -> bool:
 
 
 async def must_repair(client: SwarmClient, host: str, availability: str) -> bool:
-    """True if a node that takes no tasks needs a repair to reach `availability`.
+    """Return whether a paused or drained node needs a repair to match `availability`.
 
-    If it should be active, a mark shows that one of our runs was interrupted; a node that
-    somebody has drained by hand has none, and stays so. If it should be drained, a
-    restart may have brought back its traffic.
+    If the node should be active, a marker file shows that an azure-swarm run was interrupted. A
+    manually drained node has no marker and stays drained. If the node should be drained, a restart
+    may have put it back into load balancer rotation.
     """
     marks = await _list_marks(client, host)
     return bool(marks) if availability == "active" else "leaving" not in marks
 
 
 async def _list_marks(client: SwarmClient, host: str) -> set[str]:
-    """Return the names of the files by which our runs mark a host."""
+    """Return the names of the marker files (`leaving`, `restarting`) that exist on a host."""
     command = f"ls {_LEAVING} {_RESTARTING} 2>/dev/null || true"
     paths = await client.hosts.run(host, command)
     return {path.rpartition("/")[2] for path in paths.split()}

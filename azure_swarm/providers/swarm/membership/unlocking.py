@@ -20,12 +20,12 @@ _RETURN_SECONDS = 30
 
 
 async def read_key(client: SwarmClient) -> str:
-    """Return the unlock key; empty without autolock."""
+    """Return the swarm's unlock key, or an empty string if autolock is off."""
     return str((await client.request("GET", "/swarm/unlockkey"))["UnlockKey"])
 
 
 async def find_locked(client: SwarmClient, hosts: Iterable[str]) -> list[str]:
-    """Return those of the hosts that are locked."""
+    """Return the hosts whose Docker engines are waiting for the swarm's unlock key."""
     engines = await client.inspect_all(hosts)
     return [
         host
@@ -39,14 +39,14 @@ async def find_keys(
     locked: Sequence[str],
     recorded: str,
 ) -> list[str]:
-    """Return the keys that may fit: that of the other managers, and the recorded one.
+    """Return the unlock keys to try: the swarm's current key, then the `recorded` key.
 
-    Raises `Locked` if there is neither.
+    Raises `Locked` if neither key is available.
     """
     present = ""
     with contextlib.suppress(NoManager, QuorumLost):
         present = await read_key(client)
-    # A manager that was away while the key was rotated needs the one before.
+    # A manager that was down during a key rotation needs the previous key.
     keys = [key for key in dict.fromkeys((present, recorded)) if key]
     if not keys:
         raise quorum.Locked(locked[0])
@@ -54,7 +54,7 @@ async def find_keys(
 
 
 async def unlock(client: SwarmClient, host: str, keys: Iterable[str]) -> None:
-    """Unlock a manager with the key that fits. Raises `Locked` if none does."""
+    """Unlock a manager by trying each key in turn. Raises `Locked` if no key works."""
     engine = await client.hosts.engine(host)
     for key in keys:
         try:
@@ -72,21 +72,23 @@ async def unlock_all(
     hosts: Iterable[str],
     recorded: str,
 ) -> list[str]:
-    """Unlock the hosts that are locked, and return them. Raises `Locked` if no key fits."""
+    """Unlock the locked hosts and return their names. Raises `Locked` if no key works."""
     locked = await find_locked(client, hosts)
     if locked:
         keys = await find_keys(client, locked, recorded)
-        # At once: an engine answers only when there is a quorum, which may need the others.
+        # Unlock concurrently: Docker responds only once there is a quorum, which may require the
+        # other locked managers.
         await asyncio.gather(*(unlock(client, host, keys) for host in locked))
         client.expect_manager()
     return locked
 
 
 async def await_managers(client: SwarmClient) -> None:
-    """Wait for missing managers before the unlock key changes.
+    """Wait for unreachable managers to return before the unlock key is changed.
 
-    After a restart, they would need the old key. A new machine does not need it, and
-    joins in place of the dead manager only after the change.
+    A manager that misses the change would need the old key after a restart. A manager whose machine
+    has been replaced is skipped: the new machine joins after the change and does not need the old
+    key.
     """
     what = (
         "all managers to be reachable, "
