@@ -1,4 +1,4 @@
-"""What an update changes in the spec of a live service, and how to tell people."""
+"""Computes, applies and describes the changes between a service's live and desired specs."""
 
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
@@ -37,7 +37,7 @@ def list_changes(
 
 
 def restarts_tasks(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> bool:
-    """True if the tasks of a live ServiceSpec differ from the wanted ones."""
+    """Return whether updating the live ServiceSpec to the desired spec would restart tasks."""
     return _reach_tasks(list_changes(wanted, live))
 
 
@@ -46,10 +46,10 @@ def _reach_tasks(changes: Sequence[str]) -> bool:
 
 
 def overwrite(live: dict[str, Any], wanted: Mapping[str, Any]) -> None:
-    """Turn a live ServiceSpec into the wanted one.
+    """Overwrite a live ServiceSpec in place with the desired spec.
 
-    Swarm then replaces the tasks if the meaning of their template or of the endpoint
-    changes, and only then. A number of replicas within the wanted range stays.
+    Swarm then replaces the tasks if, and only if, the task template or the endpoint has changed
+    semantically. The live replica count is kept if it is within the desired range.
     """
     changes = list_changes(wanted, live)
     before = dict(live)
@@ -61,18 +61,16 @@ def overwrite(live: dict[str, Any], wanted: Mapping[str, Any]) -> None:
         template["ForceUpdate"] = before[_TEMPLATE].get("ForceUpdate", 0)
         force_update(live)
     elif _ENDPOINT in before:
-        # To swarm, another order of the ports is another endpoint.
+        # Swarm treats reordered ports as a changed endpoint.
         live[_ENDPOINT] = before[_ENDPOINT]
 
 
 def force_update(spec: dict[str, Any]) -> None:
-    """Change a ServiceSpec so that swarm replaces all tasks.
+    """Increment a ServiceSpec's `ForceUpdate` counter so that Swarm replaces all tasks.
 
-    A task learns its ports when it starts. Yet for another endpoint alone, swarm keeps
-    those whose placement differs from that of the service, such as all that have moved
-    (swarmkit, orchestrator/task.go: IsTaskDirty).
-
-    Neither a preview nor a refresh compares this counter.
+    A task's ports are fixed when it starts. If only the endpoint changes, Swarm still keeps tasks
+    whose placement differs from the service's, such as tasks that were moved (swarmkit,
+    orchestrator/task.go: IsTaskDirty). Previews and refreshes ignore the counter.
     """
     template = spec[_TEMPLATE]
     template["ForceUpdate"] = template.get("ForceUpdate", 0) + 1
@@ -93,7 +91,7 @@ def list_secret_variables(
     old: Mapping[str, Any],
     secrets: Collection[str],
 ) -> list[str]:
-    """List the names of the secret variables that get a value, which a diff hides too."""
+    """List the names of new or changed secret environment variables, which a diff hides."""
     entries = Service(wanted).environment
     present = set(Service(old).environment)
     changed = [entry for entry in entries if entry in secrets and entry not in present]
@@ -101,13 +99,13 @@ def list_secret_variables(
 
 
 def list_kept_volumes(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> list[str]:
-    """List the volumes with another driver or other options, which have no effect."""
+    """List the volumes whose driver or options changed, which does not affect existing volumes."""
     if kit.contains_unknown(Service(wanted).mounts):
         return []
     old = _read_drivers(live)
     new = _read_drivers(wanted)
     changed = [name for name in new if name in old and new[name] != old[name]]
-    # On its way to the disk, a volume is created anew.
+    # A volume that moves to the data disk is recreated, so its new options do apply.
     plain = set(disk.list_volumes(wanted)) & set(disk.list_volumes(live))
     return [name for name in changed if name not in plain]
 
@@ -118,7 +116,7 @@ def _read_drivers(spec: Mapping[str, Any]) -> dict[str, tuple[str, Any]]:
 
 
 def describe_adoption(name: str, changes: Sequence[str]) -> str:
-    """Return a sentence about the adoption of a service, and a line for each change."""
+    """Return the message that announces the adoption of an existing service and its changes."""
     if not changes:
         return (
             f"Service '{name}' exists already and is adopted as it is; "

@@ -1,6 +1,7 @@
-"""Waits until services are complete or gone.
+"""Waits until services have converged or have been removed.
 
-A limit is for a standstill: the settings of a service decide how long it needs.
+The convergence timeout measures time without progress, because the total duration of an update
+depends on the service's settings.
 """
 
 import json
@@ -37,10 +38,10 @@ async def poll_service(
     client: SwarmClient,
     service_id: str,
 ) -> tuple[ApiObject, list[ApiObject], Sequence[ApiObject]]:
-    """Do what `read_service` does, in the same requests as all other waits."""
+    """Return a service, its tasks and the nodes, batching requests with concurrent pollers."""
     services, tasks = await client.poll(_read_services, service_id)
     if service_id not in services:
-        # The engine has the words for what is missing.
+        # Read the service directly, so that Docker's own error reports it if it is missing.
         return await read_service(client, service_id)
     own = [task for task in tasks if task["ServiceID"] == service_id]
     nodes = await client.read_shared("/nodes", _NODES_SECONDS)
@@ -51,7 +52,7 @@ async def _read_services(
     client: SwarmClient,
     ids: Sequence[str],
 ) -> tuple[dict[str, ApiObject], list[ApiObject]]:
-    """Return services by id, and their tasks; nothing if one of them is deleted."""
+    """Return the services by id and their tasks, or empty results if any service was deleted."""
     query = {"filters": json.dumps({"id": ids})}
     services = await client.request("GET", "/services", query=query) or []
     tasks = await ignore_missing(list_tasks(client, {"service": ids}))
@@ -81,14 +82,14 @@ async def wait_until_complete(
     on_tasks: Callable[[Sequence[ApiObject]], Awaitable[None]] | None = None,
     secrets: Collection[str] = (),
 ) -> None:
-    """Wait until every task runs the wanted spec and stays up.
+    """Wait until a service has converged: every task runs the desired spec and stays up.
 
-    `seconds` limits a standstill beyond what the service's settings explain, and
-    `limit` the whole wait. Applications may exit until their database answers, and a
-    registry may refuse for a while, so tasks that end fail a service only after two
-    minutes. `on_tasks` gets the tasks each time that they were read.
+    `seconds` limits the time without progress, on top of the delays in the service's own settings.
+    `limit` caps the total wait. `on_tasks` is called with the tasks after each poll.
 
-    Raises a `ResourceError` with the tasks' own errors, and ends the run of a job.
+    Tasks that keep exiting fail the service only after two minutes, because an application may exit
+    until its database responds, and a registry may reject pulls for a while. On failure, stop a
+    job's run and raise `ResourceError` with the tasks' errors.
     """
     shown = ""
     failed: list[ApiObject] = []
@@ -127,11 +128,12 @@ async def wait_until_complete(
             loop = f"tasks have kept ending for {_LONGEST_FAILURE} s"
             raise _Failure(f"failed: {loop}{judgement.quote_errors(failed)}.")
 
-        # On full hosts, `room` ends the update: the managers scale nothing during one.
+        # If the hosts are full, `room` lets the update finish. The managers do not autoscale a
+        # service during an update.
         is_updating = judgement.get_update_state(service) == "updating"
         if not course.seconds_until_up:
             if course.is_paused and result.is_well:
-                # Any write lets a paused update go on.
+                # Any write to the service resumes a paused update.
                 await client.change(f"/services/{service_id}", lambda _: None)
             elif result.verdict is Verdict.DONE and not is_updating:
                 return True
@@ -167,7 +169,7 @@ async def _check_processor(
     failed: Sequence[ApiObject],
     nodes: Sequence[ApiObject],
 ) -> None:
-    """Raise a `_Failure` if a node cannot execute the image, and all others are alike."""
+    """Raise `_Failure` if the service's nodes share one platform that cannot execute its image."""
     own = [node for node in nodes if judgement.suits(service, node)]
     present = {platforms.describe_nodes([node]) for node in own}
     if len(present) == 1 and await explanations.is_unexecutable(client, failed):
@@ -178,11 +180,11 @@ async def _check_processor(
 
 
 class _Failure(Exception):
-    """A service will not be complete; the text follows its name."""
+    """A service will not converge. The message continues the sentence "Service 'x' ..."."""
 
 
 class _Course:
-    """What has become of the tasks of a service over time."""
+    """Tracks the progress and the failures of a service's tasks across polls."""
 
     def __init__(self, running: Iterable[str]) -> None:
         self._started = dict.fromkeys(running, -math.inf)
@@ -192,16 +194,16 @@ class _Course:
         self._first_failure = math.inf
         self._template: ApiObject | None = None
         self.is_overwritten = False
-        """Whether a service with a range has another template than at the first look."""
+        """Whether an autoscaled service's task template has changed since the first poll."""
         self.has_new_failure = False
-        """Whether a task has ended since the look before."""
+        """Whether a task has ended unexpectedly since the previous poll."""
         self.seconds_until_up = 0.0
-        """How long it takes until all running tasks have run for the monitor period."""
+        """Seconds until the required running tasks have been up for the monitor period."""
         self.is_paused = False
-        """Whether swarm has paused the update, and has not gone on with it since."""
+        """Whether Swarm has paused the update and not yet resumed it."""
 
     def note(self, service: ApiObject, result: judgement.Judgement) -> None:
-        """Note the present state."""
+        """Update the tracked progress and failures with the result of the latest poll."""
         now = waiting.get_time()
         for task in result.running:
             self._started.setdefault(task, now)
@@ -210,7 +212,7 @@ class _Course:
         up_at = max(starts, default=-math.inf) + judgement.get_monitor_seconds(service)
         self.seconds_until_up = max(0.0, up_at - now)
 
-        # A task that runs for a moment, again and again, advances only the first time.
+        # A task in a restart loop counts as progress only the first time it runs.
         if result.left < self._fewest_left:
             self._fewest_left = result.left
             self._last_advance = now
@@ -228,7 +230,7 @@ class _Course:
         stays_paused = self.is_paused and not state and result.left > 0
         self.is_paused = state == "paused" or stays_paused
 
-        # Whoever scales a service clears the state that tells of a rollback.
+        # Scaling a service clears the update status that would reveal a rollback.
         if self._template is not None:
             first = {"Spec": self._template}
             self.is_overwritten = not judgement.runs_wanted(service, first)
@@ -237,20 +239,20 @@ class _Course:
 
     @property
     def seconds_still(self) -> float:
-        """How long nothing has advanced."""
+        """The number of seconds since the service last made progress."""
         return waiting.get_time() - self._last_advance
 
     @property
     def keeps_failing(self) -> bool:
-        """True if one more task has ended, long after the first one did."""
+        """Whether another task has just failed, at least two minutes after the first failure."""
         seconds = waiting.get_time() - self._first_failure
         return self.has_new_failure and seconds >= _LONGEST_FAILURE
 
 
 async def find_failure(client: SwarmClient, service_id: str) -> str | None:
-    """Return what is wrong with a service, or None if it is fine.
+    """Describe a service's problem, or return None if there is no problem.
 
-    It may have failed, keep restarting, find no node, or be in the middle of an update.
+    Problems are a failure, a restart loop, an unschedulable task or an unfinished update.
     """
     service, tasks, nodes = await read_service(client, service_id)
     result = judgement.judge(service, tasks, nodes)
@@ -260,7 +262,7 @@ async def find_failure(client: SwarmClient, service_id: str) -> str | None:
         return None
 
     restarts = result.failures >= _MOST_RESTARTS and not result.running
-    # A global service has a task that never starts on a new node of another platform.
+    # On a new node with an unsupported platform, a global service's task never starts.
     wanted = Service(spec).platforms
     foreign = {node["ID"] for node in nodes if not platforms.supports(node, wanted)}
     alive = judgement.list_alive(tasks, nodes)
@@ -295,5 +297,5 @@ async def _list_named_tasks(
     client: SwarmClient,
     names: Sequence[str],
 ) -> list[ApiObject]:
-    # The engine answers 404 to a filter with the id of a deleted service.
+    # Filter by name, because Docker responds with 404 to a filter on a deleted service's id.
     return await list_tasks(client, {"name": names})

@@ -1,4 +1,4 @@
-"""Explains why tasks have failed, from their logs and the engines of their nodes."""
+"""Explains task failures using container logs and the Docker engines of the tasks' nodes."""
 
 import asyncio
 import json
@@ -13,13 +13,13 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 _LOG_LINES = 20
 _LONGEST_LINE = 500
 _FRAME_HEADER = 8
-# A shorter value, such as 1 or true, is in many lines by chance.
+# Shorter values, such as 1 or true, appear in many log lines by coincidence.
 _SHORTEST_SECRET = 5
 _EXPLAIN_SECONDS = 20
 _URL_PASSWORD = re.compile(r"://[^/:@]*:([^@]+)@")
-# What a registry says about an image that it does not have.
+# Registry error messages for a missing image.
 _NO_SUCH_IMAGE = re.compile("manifest unknown|not found|no matching manifest")
-# What runc writes into the log in place of a program, since 1.1 and before.
+# runc's log message for a program that it cannot execute, in the formats since and before 1.1.
 _UNEXECUTABLE = re.compile(
     r"\n +(exec \S+|\S+ exec user process caused): exec format error\s*\Z"
 )
@@ -33,7 +33,7 @@ _LOGGED_ERROR = re.compile(r'error=("(?:[^"\\]|\\.)*"|\S+)')
 _CONTROLS = re.compile(
     # Sequences that colour or clear a terminal.
     r"\x1b\[[0-?]*[ -/]*[@-~]"
-    # Sequences that name its window.
+    # Sequences that set the terminal's window title.
     r"|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)?"
     # All other control characters, except tabs and the ends of lines.
     r"|[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]"
@@ -41,7 +41,7 @@ _CONTROLS = re.compile(
 
 
 async def explain(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
-    """Quote what only the nodes know about tasks that should not have ended."""
+    """Return diagnostics for failed tasks: the pull error, health check output and log tail."""
     pull_error = await quote_pull_error(client, tasks)
     health_check = await quote_health_check(client, tasks)
     log = await _quote_log(client, tasks)
@@ -51,9 +51,9 @@ async def explain(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
 
 
 def hide_secrets(quote: str, secrets: Collection[str]) -> str:
-    """Return what a task has printed without the secret texts of its spec.
+    """Replace a service's secret values in task output with `[secret]`.
 
-    Such a text may have the form `NAME=value`, or be several of these with commas.
+    A secret may have the form `NAME=value`, or be a comma-separated list of such pairs.
     """
     values = set(secrets)
     for secret in secrets:
@@ -68,7 +68,7 @@ def hide_secrets(quote: str, secrets: Collection[str]) -> str:
 
 
 async def is_image_unknown(client: SwarmClient, tasks: Sequence[ApiObject]) -> bool:
-    """True if the registry has answered that it lacks the image of these tasks."""
+    """Return whether the registry reported that the tasks' image does not exist."""
     task = _find_latest([task for task in tasks if judgement.lacks_image(task)])
     if task is None:
         return False
@@ -77,7 +77,7 @@ async def is_image_unknown(client: SwarmClient, tasks: Sequence[ApiObject]) -> b
 
 
 async def is_unexecutable(client: SwarmClient, tasks: Sequence[ApiObject]) -> bool:
-    """True if the kernel has refused the program of the latest task that has exited."""
+    """Return whether the most recently exited task failed with "exec format error"."""
     return bool(_UNEXECUTABLE.search(await _quote_log(client, tasks)))
 
 
@@ -91,10 +91,10 @@ def _find_latest(tasks: Sequence[ApiObject]) -> ApiObject | None:
 
 
 async def quote_pull_error(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
-    """Say why the latest task without an image could not pull it; empty if unknown.
+    """Describe the tasks' latest image pull failure, or return "" if the cause is unknown.
 
-    To older engines, a wrong digest, a refused login and a full disk are all "No such
-    image". Only the log of the node's engine has the cause.
+    Older Docker engines report "No such image" for a wrong digest, a rejected login and a full disk
+    alike. The real cause appears only in the node's Docker daemon log.
     """
     task = _find_latest([task for task in tasks if judgement.lacks_image(task)])
     if task is None or not task["Status"]["Err"].startswith(judgement.NO_IMAGE):
@@ -109,7 +109,7 @@ async def quote_pull_error(client: SwarmClient, tasks: Sequence[ApiObject]) -> s
         host = await _find_host(client, task)
         line = await client.hosts.run(host, command, seconds=_EXPLAIN_SECONDS)
     except kit.ResourceError:
-        # A host that is gone must not hide the failure itself.
+        # An unreachable host must not mask the original failure.
         return ""
     cause = read_logged_error(line)
     return f" Host '{host}' could not pull it: {cause}." if cause else ""
@@ -123,9 +123,9 @@ async def _find_host(client: SwarmClient, task: ApiObject) -> str:
 
 
 async def quote_health_check(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
-    """Say why the latest task that ended was unhealthy; empty if it was not.
+    """Describe why the most recently exited task was unhealthy, or return "" if it was not.
 
-    Swarm stops an unhealthy container. If it then exits with 0, its task has no error.
+    Swarm stops unhealthy containers. If a container then exits with 0, its task reports no error.
     """
     task = _find_last_exit(tasks)
     if task is None or not (container := Task(task).container_id):
@@ -142,8 +142,8 @@ async def quote_health_check(client: SwarmClient, tasks: Sequence[ApiObject]) ->
     if health.get("Status") != "unhealthy" or not health.get("Log"):
         return ""
 
-    # The last checks often say nothing or something else, since the application is
-    # stopping already. So take what most of them say.
+    # The last checks often have empty or unrelated output, because the application is already
+    # stopping. Use the most frequent output.
     failed = [check for check in health["Log"] if check["ExitCode"] != 0]
     outputs = [check["Output"].strip() for check in failed]
     reasons = [output for output in outputs if output]
@@ -152,7 +152,7 @@ async def quote_health_check(client: SwarmClient, tasks: Sequence[ApiObject]) ->
 
 
 def read_logged_error(line: str) -> str:
-    """Return the error in a line of the engine's log; empty if it has none."""
+    """Return the `error=` field of a Docker daemon log line, or "" if there is no such field."""
     match = _LOGGED_ERROR.search(line)
     if match is None:
         return ""
@@ -161,7 +161,7 @@ def read_logged_error(line: str) -> str:
         try:
             text = str(json.loads(text))
         except ValueError:
-            # JSON lacks some of Go's escapes.
+            # JSON does not support all of Go's escape sequences.
             text = text[1:-1]
     return text.strip().rstrip(".")
 
@@ -177,8 +177,8 @@ async def _quote_log(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
         async with asyncio.timeout(_EXPLAIN_SECONDS):
             stream = await client.fetch(f"/tasks/{task['ID']}/logs", query=query)
     except (kit.ResourceError, TimeoutError):
-        # A log driver that keeps nothing, or a host that is gone, must not hide the
-        # failure itself.
+        # A log driver that stores nothing, or an unreachable host, must not mask the original
+        # failure.
         return ""
 
     text = strip_frames(stream).decode(errors="replace")
@@ -190,9 +190,9 @@ async def _quote_log(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
 
 
 def strip_frames(stream: bytes) -> bytes:
-    """Return the text of a log without the frames that mark stdout and stderr.
+    """Remove Docker's stdout/stderr frame headers from a log stream.
 
-    The log of a terminal has no frames.
+    The log of a container with a TTY has no frames.
     """
     texts: list[bytes] = []
     while len(stream) >= _FRAME_HEADER:
@@ -207,5 +207,5 @@ def strip_frames(stream: bytes) -> bytes:
 
 
 def strip_controls(text: str) -> str:
-    """Return a container's output without the characters that control a terminal."""
+    """Remove terminal escape sequences and control characters from container output."""
     return _CONTROLS.sub("", text)

@@ -1,6 +1,6 @@
-"""Ends the failed run of a job, whose tasks would start each other for ever.
+"""Stops a failed job run whose tasks would otherwise trigger each other's restart endlessly.
 
-The leader does the same for scheduled jobs (docs/adr/automation.md).
+The swarm's leader does the same for scheduled jobs (docs/adr/automation.md).
 """
 
 import math
@@ -16,7 +16,7 @@ async def end(
     service: ApiObject,
     tasks: Sequence[ApiObject],
 ) -> None:
-    """End the run of a job with several tasks, unless its policy retries for ever."""
+    """Stop the run of a job with parallel tasks, unless its restart policy retries forever."""
     spec = service["Spec"]
     if automation.count_attempts(spec) == math.inf:
         return
@@ -38,7 +38,7 @@ def _allow_no_node(spec: dict[str, Any]) -> None:
 
 
 def resume(spec: dict[str, Any], deployed: ApiObject) -> None:
-    """Let a job whose run was ended have its tasks again, as in the `deployed` spec."""
+    """Modify a stopped job's spec so that it can run tasks again, as in the `deployed` spec."""
     if not automation.is_ended(spec):
         return
     if job := spec["Mode"].get("ReplicatedJob"):

@@ -1,7 +1,7 @@
-"""Pins the images of services to digests, so that all their tasks run the same one.
+"""Pins service images to digests, so that all tasks of a service run the same image.
 
-This is what `docker stack deploy --resolve-image` does: the registry says which digest
-a tag means now, and which platforms the image has.
+As with `docker stack deploy --resolve-image`, the registry supplies the tag's current digest and
+the image's platforms.
 """
 
 import asyncio
@@ -21,7 +21,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 )
 
 _T = TypeVar("_T")
-# A registry that does not answer must not hold up a preview.
+# An unresponsive registry must not delay a preview.
 _SECONDS = 5
 _NO_ANSWER = f"none within {_SECONDS} seconds"
 # A registry's error codes for a missing image. Any proxy may respond with a bare 404.
@@ -29,22 +29,21 @@ _MISSING = re.compile(r"\b(manifest|name) unknown\b")
 
 
 class Images:
-    """The digests of tags, and the platforms of images.
+    """Resolves image tags to digests and looks up image platforms.
 
-    A run asks for each tag once, and no longer asks a registry that did not answer in
-    time.
+    Results are cached for the run, and a registry that has timed out is not queried again.
     """
 
     def __init__(self) -> None:
         self._tags = tags.Tags()
-        # What this machine has learned, and what a manager has.
+        # Cached lookups made from this machine (`_digests`) and through a manager (`_answers`).
         self._digests: dict[str, asyncio.Future[str]] = {}
         self._answers: dict[str, asyncio.Future[tuple[str, str]]] = {}
         self._platforms: dict[str, list[ApiObject]] = {}
         self._silent: set[str] = set()
 
     async def has_moved(self, client: SwarmClient, inputs: Plain, live: Plain) -> bool:
-        """True if a live ServiceSpec has the wanted tag, but an outdated digest."""
+        """Return whether a live ServiceSpec has the desired image tag but an outdated digest."""
         image = Service(inputs["spec"]).image
         old = Service(live).image
         if not _is_same(image, old) or not _needs_digest(client, image, old):
@@ -60,9 +59,9 @@ class Images:
         spec: Plain,
         live: Plain | None = None,
     ) -> Plain:
-        """Return the ServiceSpec with the digest of its image, and report a new image.
+        """Return the ServiceSpec with its image pinned to a digest, and log any image change.
 
-        If the digest is not known, a service keeps the one that it has.
+        If an unchanged tag cannot be resolved, the service keeps its current digest.
         """
         image = Service(spec).image
         old = Service(live).image
@@ -97,9 +96,10 @@ class Images:
         inputs: Plain,
         live: Plain | None,
     ) -> None:
-        """Ask for the platforms of a new image that has a digest.
+        """Look up and cache the platforms of a new image that is specified by digest.
 
-        That costs a pull, so previews do without. Those of a tag come with its digest.
+        The lookup counts as a pull, so previews skip it. For an image specified by tag, the
+        platforms are found when the tag is resolved.
         """
         image = Service(inputs["spec"]).image
         if client.options.resolve_image is ResolveImage.NEVER:
@@ -138,10 +138,10 @@ class Images:
         inputs: Plain,
         old: str,
     ) -> tuple[str, str]:
-        """Return the digest of a tag and an error text; one of the two is empty.
+        """Resolve an image tag and return (digest, error message), one of which is empty.
 
-        This machine only confirms the `old` digest. A new one comes from a manager, for
-        which the name of the registry may mean another server.
+        A lookup from this machine can only confirm the `old` digest. A new digest must come from a
+        manager, where the registry's hostname may resolve to a different server.
         """
         image = Service(inputs["spec"]).image
         account = _get_account(inputs)
@@ -167,15 +167,15 @@ class Images:
         image: str,
         account: Any,
     ) -> tuple[str, str]:
-        """Let an engine read the manifest, which a registry counts as a pull."""
+        """Read an image's manifest through a manager, which the registry counts as a pull."""
         registry = names.get_registry(image)
         if registry in self._silent:
             return "", _NO_ANSWER
 
         path = f"/distribution/{image}/json"
         try:
-            # `SwarmClient.request` would take some of a registry's errors for an
-            # election, so ask a manager directly.
+            # Call a manager directly, because `SwarmClient.request` would mistake some registry
+            # errors for a leader election.
             manager = await client.manager()
             async with asyncio.timeout(_SECONDS):
                 answer = await manager.request("GET", path, registry_auth=account)
@@ -196,21 +196,21 @@ async def _share(
     image: str,
     ask: Callable[[], Awaitable[_T]],
 ) -> _T:
-    """Return the answer about an image, for which only the first caller asks."""
+    """Run `ask` only once per image, and share its result with all callers."""
     if image not in tasks:
         tasks[image] = asyncio.ensure_future(ask())
-    # Shielded, since a caller that gives up must not cancel it for the others.
+    # Shield the shared lookup, so that one cancelled caller does not cancel it for all.
     return await asyncio.shield(tasks[image])
 
 
 def _get_account(inputs: Plain) -> Any:
-    """Return the registry's account; None if there is none, or it is unknown."""
+    """Return the registry credentials, or None if they are unset or not yet known."""
     account = inputs.get("registryAuth")
     return None if kit.contains_unknown(account) else account
 
 
 def _needs_digest(client: SwarmClient, image: str, old: str) -> bool:
-    """True if the setting says that the registry decides about an image."""
+    """Return whether the `resolve_image` option requires resolving this image's tag."""
     if not image or "@" in image:
         return False
     setting = client.options.resolve_image
@@ -220,5 +220,5 @@ def _needs_digest(client: SwarmClient, image: str, old: str) -> bool:
 
 
 def _is_same(image: str, old: str) -> bool:
-    """True if the live image has the wanted tag."""
+    """Return whether the live image `old` equals `image`, apart from a pinned digest."""
     return image == old or comparison.is_pinned(image, old)

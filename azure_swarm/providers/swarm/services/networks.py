@@ -1,8 +1,8 @@
-"""Networks that are replaced while services are attached to them.
+"""Migrates services from a network to its replacement while keeping them connected.
 
-If services moved to the new network one by one, those that have moved could not reach
-the others. So each service joins the new network and stays on the old one, and all of
-them leave it before it is deleted.
+If services switched networks one by one, the migrated services could not reach the rest. Each
+service therefore joins the new network and also stays on the old network. All services leave the
+old network before it is deleted.
 """
 
 import asyncio
@@ -20,10 +20,10 @@ def keep_networks(
     live: ApiObject,
     replaced: Mapping[str, str | None],
 ) -> dict[str, Any]:
-    """Return a ServiceSpec that stays on those live networks that are being replaced.
+    """Return a ServiceSpec that stays attached to the live networks that are being replaced.
 
-    `replaced` maps the id of each such network to its application. Only that
-    application's services stay. Others need not wait: they are updated later.
+    `replaced` maps the id of each such network to its application. Only that application's services
+    stay attached. Other services do not need to, because they are updated later.
     """
     service = Service(spec)
     application = names.get_stack(service.labels)
@@ -45,10 +45,10 @@ async def detach_services(
     seconds: float,
     progress: Callable[[str], None],
 ) -> None:
-    """Take an application's services off a network, and wait until they are complete.
+    """Detach an application's services from a network and wait until they have converged.
 
-    Global services that publish ports come last, one by one: when the networks of their
-    nodes change, swarm replaces all of their outdated tasks at once.
+    Global services that publish ports are detached last, one at a time. When the networks of their
+    nodes change, Swarm replaces all of their outdated tasks at once.
     """
     entries = []
     others = []

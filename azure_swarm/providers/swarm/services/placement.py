@@ -15,9 +15,10 @@ async def place(
     spec: Plain,
     of_image: Sequence[ApiObject],
 ) -> Plain:
-    """Return the ServiceSpec for its own platforms, or else for those of its image.
+    """Return the ServiceSpec restricted to its declared platforms, or else its image's.
 
-    If no node has a platform of the image, the service gets none: nodes may emulate it.
+    If no node matches the image's platforms, warn and add no restriction, because the nodes may use
+    emulation.
     """
     service = Service(spec)
     own = service.platforms
@@ -37,9 +38,9 @@ async def place(
 
 
 async def refuse_foreign(client: SwarmClient, name: str, spec: Plain) -> None:
-    """Raise a `ResourceError` if a ServiceSpec names platforms that no node has.
+    """Raise `ResourceError` if no eligible node has a platform that the ServiceSpec requests.
 
-    A preview cannot tell: the same `up` may add such nodes.
+    A preview cannot check this, because the same `up` may add matching nodes.
     """
     service = Service(spec)
     wanted = service.platforms
@@ -58,7 +59,7 @@ def _describe_misfits(
     wanted: Sequence[ApiObject],
     nodes: Sequence[ApiObject],
 ) -> str:
-    """Return the platforms of a service's nodes; empty if one has a wanted platform."""
+    """Describe the platforms of a service's eligible nodes, or return "" if any is in `wanted`."""
     own = [node for node in nodes if judgement.meets_constraints(spec, node)]
     if any(platforms.supports(node, wanted) for node in own):
         return ""

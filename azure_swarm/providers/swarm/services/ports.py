@@ -1,9 +1,9 @@
-"""Published ports that move from one service to another in one `up`.
+"""Transfers published ports from one service to another within a single `up`.
 
-Swarm gives a published port to one service only, and a port of a node to one task. But
-Pulumi creates first and deletes last: the old service still has the port while its
-successor starts. So the successor first runs without the port, and then takes it. If it
-never gets that far, the old service has lost nothing.
+Swarm assigns a published port to only one service, and a host-mode port to one task per node.
+Pulumi creates before it deletes, so the old service still holds the port while the new service
+starts. The new service therefore starts without the port and takes it over afterwards. If it fails
+to start, the old service is unaffected.
 """
 
 import dataclasses
@@ -32,17 +32,17 @@ _TAKEN = "host-mode port already in use"
 
 @dataclasses.dataclass(frozen=True)
 class Move:
-    """A port that a service takes from its present holder."""
+    """The transfer of a published port from the service that currently holds it."""
 
     port: Port
     holder: ApiObject
     of_nodes: bool
-    """True if the nodes themselves publish the port, each for one task."""
+    """Whether both services publish the port in host mode, for one task per node."""
     begun: bool = False
-    """True if the service has the port already, on the nodes that an interrupted run freed."""
+    """Whether the new service already holds the port on nodes that an interrupted run freed."""
 
     def describe(self, name: str) -> str:
-        """Return a sentence for the preview."""
+        """Describe the transfer of the port to the service `name`, for display in a preview."""
         _, number = self.port
         holder = self.holder["Spec"]["Name"]
         move = f"Port {number} moves from service '{holder}' to '{name}'"
@@ -63,11 +63,10 @@ def find_moves(
     nodes: Sequence[ApiObject],
     wanted: Mapping[str, Iterable[Port]],
 ) -> list[Move]:
-    """List the ports that a service takes from others.
+    """List the published ports that a service must take over from other services.
 
-    `wanted` has the ports of the program's services by name.
-
-    Raises a `ResourceError` if a port belongs to a service of somebody else.
+    `wanted` maps the names of the program's services to their desired ports. Raises `ResourceError`
+    if a conflicting port belongs to a service of another program.
     """
     specs = (service["Spec"] for service in services)
     live = next((other for other in specs if other["Name"] == name), None)
@@ -83,14 +82,14 @@ def find_moves(
         held = Service(holder["Spec"]).published
         given_up = held.keys() - set(wanted.get(holder_name, ()))
         for port in sorted(published.keys() & given_up):
-            # A port changes hands only inside one application, or one program.
+            # A port is transferred only within one application or one program.
             others = Service(holder).labels
             keys = own.labels.keys() & {names.STACK_LABEL, names.PROGRAM_LABEL}
             is_ours = any(own.labels[key] == others.get(key) for key in keys)
 
             of_nodes = published[port] and held[port]
             begun = port not in gained
-            # Only a global service needs every node, whoever else has the port.
+            # Resume a transfer only for a global service, which needs the port on every node.
             if begun and not (of_nodes and is_entry(own)):
                 continue
             if of_nodes:
@@ -112,14 +111,17 @@ def find_moves(
 
 
 def remove_ports(spec: ApiObject, ports: Container[Port]) -> dict[str, Any]:
-    """Return a ServiceSpec without some of its published ports."""
+    """Return a copy of a ServiceSpec without the given published ports."""
     endpoint = spec.get("EndpointSpec") or {}
     kept = [port for port in Service(spec).ports if get_port(port) not in ports]
     return {**spec, "EndpointSpec": {**endpoint, "Ports": kept}}
 
 
 async def release(client: SwarmClient, moves: Iterable[Move]) -> None:
-    """Take ports from their holders; `free_node` moves those of nodes, one by one."""
+    """Unpublish the transferred ports from the services that currently hold them.
+
+    Host-mode ports are skipped, because `free_node` transfers them one node at a time.
+    """
     for move in moves:
         if not move.of_nodes:
             path = f"/services/{move.holder['ID']}"
@@ -137,9 +139,9 @@ async def free_node(
     moves: Iterable[Move],
     tasks: Sequence[ApiObject],
 ) -> None:
-    """Keep the holder of a port off the node where the new service waits for it.
+    """Evict the old service from a node where the new service is waiting for a host-mode port.
 
-    So the update of the new service sets the pace: the other nodes still answer.
+    The transfer thus follows the new service's rolling update, while the other nodes keep serving.
     """
     pending = judgement.list_in(tasks, "pending")
     waiting = [task for task in pending if _TAKEN in Task(task).error]
@@ -161,10 +163,13 @@ async def _bar_holder(
     ports: set[Port],
     node_id: str | None,
 ) -> None:
-    """Keep a service off a node, or else any of its nodes, while it wants the ports."""
+    """Exclude a service from one node if the service still publishes any of `ports`.
+
+    If `node_id` is None, choose any node on which the service is running.
+    """
     holder, tasks, _ = await convergence.read_service(client, holder_id)
     if ports.isdisjoint(Service(holder["Spec"]).published):
-        # Its own update gives them up.
+        # The holder's own update releases the ports.
         return
     running = judgement.list_in(tasks, "running")
     # A task that is stopping frees its port soon.
@@ -179,9 +184,9 @@ def find_losses(
     live: ApiObject,
     nodes: Sequence[ApiObject],
 ) -> dict[str, kit.Change]:
-    """Return the changes that give a service back the ports and nodes that it lost.
+    """Return the changes that restore the ports and nodes that a service lost in a transfer.
 
-    It lost them to a service that was to replace it, before that edit was taken back.
+    This applies when a replacement service took them over and that edit was then reverted.
     """
     active = {node["ID"] for node in nodes if constraints.takes_tasks(node)}
     lost_ports = Service(wanted).published.keys() - Service(live).published.keys()

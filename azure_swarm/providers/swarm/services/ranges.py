@@ -1,7 +1,7 @@
-"""Makes room for the update of a service that has more replicas than the hosts can run.
+"""Frees capacity to update an autoscaled service with more replicas than the hosts can run.
 
-Swarm waits without end for each new task of an update to start (swarmkit, updater.go).
-But whatever room an old task frees goes to the tasks that were waiting for it.
+During an update, Swarm waits indefinitely for each new task to start (swarmkit, updater.go).
+However, the capacity that an old task frees goes to tasks that were already pending.
 """
 
 from collections.abc import Callable, Sequence
@@ -14,7 +14,7 @@ _MARGIN_SECONDS = 15
 
 
 class Room:
-    """The replicas that a service with a range does without while it is updated."""
+    """Temporarily scales down an autoscaled service to free capacity for its update."""
 
     def __init__(
         self,
@@ -35,9 +35,9 @@ class Room:
         nodes: Sequence[ApiObject],
         seconds_still: float,
     ) -> None:
-        """Scale to one task less than runs, if the update stands still for lack of a node.
+        """Scale to one replica fewer than are running if unschedulable tasks stall the update.
 
-        That is the last resort, since swarm cannot roll back past a write.
+        This is a last resort, because Swarm can roll back only the latest write to a service.
         """
         allowed = automation.find_range(service["Spec"])
         replicas = automation.find_replicas(service["Spec"])
@@ -51,7 +51,7 @@ class Room:
         if not is_updating or not judgement.finds_no_node(alive):
             return
 
-        # Only once: if the new tasks fit nowhere, the old ones must go on serving.
+        # Choose the count only once: if the new tasks fit nowhere, the old tasks must keep serving.
         if not self._lowered:
             self._lowered = allowed.clamp(max(len(running) - 1, 1))
         if replicas > self._lowered:
@@ -62,11 +62,11 @@ class Room:
             await self._scale(replicas, self._lowered)
 
     async def give_back(self) -> None:
-        """Return to the number before, unless somebody has set another one."""
+        """Restore the previous replica count, unless someone else has rescaled the service."""
         if not self._before:
             return
         service = await self._client.request("GET", self._path)
-        # A write would make swarm go on with an update that has failed.
+        # A write would make Swarm resume a failed update.
         if judgement.get_update_state(service) in ("", "updating", "completed"):
             await self._scale(self._lowered, self._before)
 

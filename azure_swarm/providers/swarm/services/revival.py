@@ -1,8 +1,8 @@
-"""Starts services again that are down through no fault of theirs.
+"""Restarts services that a drain or a host shutdown has left stopped.
 
-To swarm, a task that a drain or a stopped host has ended is like one that has crashed:
-the restart policy decides whether it gets a successor. And a server that exits with 0
-has not failed. Only a forced update fills such slots again.
+Swarm treats such a stopped task like a crashed task: the restart policy decides whether it is
+replaced. A server that exits with 0 does not count as failed. Only a forced update refills the
+slots that remain empty.
 """
 
 import datetime
@@ -26,21 +26,21 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     ignore_missing,
 )
 
-# An `up` gives up on a task that is neither healthy nor complete for so long.
+# `up` gives up on a task that has neither become healthy nor finished within this time.
 _STANDSTILL_SECONDS = 600
-# A global service gets its task a moment after a node has returned.
+# Swarm creates a global service's task shortly after the node returns.
 _SETTLE_SECONDS = 5
 # The exit codes of SIGKILL and SIGTERM, and of a container that an engine finds dead.
 _KILLED = re.compile(r"non-zero exit \((137|143|255)\)|No such container")
 
 Choice = Callable[[ApiObject, ApiObject], bool]
-"""Says of a service and one of its ended tasks whether that is to get a successor."""
+"""A predicate on a service and one of its ended tasks: whether to replace that task."""
 
 
 def may_stay_down(spec: ApiObject) -> bool:
-    """True if the restart policy of a ServiceSpec can leave a slot without a task.
+    """Return whether a ServiceSpec's restart policy can leave a stopped task unreplaced.
 
-    Jobs, and what a scheduler starts, are not meant to have one.
+    This is False for jobs and scheduled services, which are not meant to run continuously.
     """
     service = Service(spec)
     if service.is_job or automation.SCHEDULE in service.labels:
@@ -53,9 +53,9 @@ def list_unreplaced(
     tasks: Sequence[ApiObject],
     nodes: Sequence[ApiObject],
 ) -> list[ApiObject]:
-    """List the last tasks of the slots that swarm leaves empty.
+    """List the last task of each slot for which Swarm is not starting a replacement.
 
-    The list is empty for a service that runs once, if any task has done its work.
+    For a one-off job, the list is empty if any task has finished successfully.
     """
     if not may_stay_down(service["Spec"]):
         return []
@@ -74,7 +74,7 @@ def list_unreplaced(
     if Service(service).is_daemon:
         eligible = judgement.list_eligible(service, nodes)
         return [task for task in ended if task.get("NodeID") in eligible]
-    # Slots that were scaled away keep their earlier tasks.
+    # Slots removed by scaling down still have their task history.
     return ended if len(filled) < Service(service).replicas else []
 
 
@@ -86,10 +86,11 @@ def _is_done(service: ApiObject, task: ApiObject) -> bool:
 
 
 def _has_served(service: ApiObject, task: ApiObject) -> bool:
-    """True if an ended task was that of a server.
+    """Return whether an ended task was a long-running server rather than a one-off job.
 
-    A migration may share the health check of a server, and a task does not tell whether
-    it has ever passed. But one that never passes is ended soon.
+    A server publishes ports, or has a health check and ran for a long time. The health check alone
+    is not enough: a migration may share it, and a task does not record whether it ever passed.
+    However, a task that never passes is stopped early.
     """
     if Service(service).published:
         return True
@@ -105,7 +106,7 @@ def _has_served(service: ApiObject, task: ApiObject) -> bool:
 
 
 def is_blameless(service: ApiObject, task: ApiObject) -> bool:
-    """True if swarm has stopped an unreplaced task, or a server has exited with 0."""
+    """Return whether a task ended without failing: Swarm stopped it, or a server exited with 0."""
     state = task["Status"]["State"]
     if state == "complete":
         return Service(service).may_end
@@ -125,7 +126,7 @@ def can_start(
     tasks: Sequence[ApiObject],
     nodes: Sequence[ApiObject],
 ) -> bool:
-    """True if a service lacks a task, and a forced update starts it with its data."""
+    """Return whether a forced update can start a service's missing task with access to its data."""
     unreplaced = list_unreplaced(service, tasks, nodes)
     eligible = set(judgement.list_eligible(service, nodes))
     if not unreplaced or not eligible:
@@ -145,7 +146,10 @@ def _needs_start(
     nodes: Sequence[ApiObject],
     is_chosen: Choice,
 ) -> bool:
-    """True if a service can start, and is to. `tasks` are those of all services."""
+    """Return whether a service has a stopped task that `is_chosen` selects and that can restart.
+
+    `tasks` contains the tasks of all services.
+    """
     own = [task for task in tasks if task["ServiceID"] == service["ID"]]
     unreplaced = list_unreplaced(service, own, nodes)
     is_due = any(is_chosen(service, task) for task in unreplaced)
@@ -153,7 +157,7 @@ def _needs_start(
 
 
 async def was_down(client: SwarmClient, service_id: str) -> bool:
-    """True if a service needed a start when this run first looked."""
+    """Return whether a service needed a restart, according to this run's cached listings."""
     for service in await client.read_shared("/services", math.inf):
         if service["ID"] == service_id and may_stay_down(service["Spec"]):
             tasks = await client.read_shared("/tasks", math.inf)
@@ -163,7 +167,7 @@ async def was_down(client: SwarmClient, service_id: str) -> bool:
 
 
 def describe(name: str) -> str:
-    """Return why an `up` starts a service again."""
+    """Return the message that explains why `up` restarts a stopped service."""
     return (
         f"Service '{name}' lacks a task that its restart policy does not replace, so "
         "its tasks start again; the condition 'any' without max_attempts keeps a server "
@@ -172,7 +176,7 @@ def describe(name: str) -> str:
 
 
 async def start_again(client: SwarmClient, is_chosen: Choice) -> list[ApiObject]:
-    """Force an update of the services that need a start, and return them."""
+    """Force-update the services with a stopped task that `is_chosen` selects, and return them."""
     settled_at = waiting.get_time() + _SETTLE_SECONDS
     waiter = waiting.Waiter("swarm to start tasks", math.inf)
     services = await _list_down(client, is_chosen)

@@ -1,4 +1,4 @@
-"""Warns of what disturbs the runs of a job that the managers start."""
+"""Warns about conditions that would duplicate or interrupt the runs of a scheduled job."""
 
 import math
 
@@ -14,7 +14,10 @@ async def warn_of_cronjob(
     context: kit.Context,
     inputs: Plain,
 ) -> None:
-    """Warn if the swarm runs swarm-cronjob, which the program may know nothing of."""
+    """Warn that a scheduled job conflicts with swarm-cronjob, if the swarm runs that service.
+
+    The live swarm is checked, because the program may not manage swarm-cronjob.
+    """
     if not automation.awaits_schedule(inputs["spec"]):
         return
     for service in await client.read_shared("/services", math.inf):
@@ -32,7 +35,7 @@ async def warn_of_run(
     inputs: Plain,
     service_id: str,
 ) -> None:
-    """Warn if a job that is to change has a run in progress, which any write ends."""
+    """Warn if a scheduled job is running, because updating the job would abort that run."""
     if not automation.awaits_schedule(inputs["spec"]):
         return
     _, tasks, nodes = await convergence.read_service(client, service_id)
