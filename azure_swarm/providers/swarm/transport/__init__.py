@@ -1,9 +1,9 @@
-"""How the provider reaches hosts, their Docker engines, image registries and Azure.
+"""The provider's connections to hosts, Docker engines, image registries and Azure.
 
-Open `swarm_client.py` first: it finds a manager that answers, and sends requests to it.
-It uses the protocols in `hosts.py`, which `ssh_hosts.py` implements. With `rounds.py`,
-resources that wait at the same time share their requests.
+Start with `swarm_client.py`, which finds a responding manager and sends requests to it. It uses the
+protocols in `hosts.py`, which `ssh_hosts.py` implements. `rounds.py` batches the requests of
+resources that poll at the same time.
 
-For registries, open `image_copier.py`. It uses the repositories of `image_registry.py`,
-whose requests and logins `registry_session.py` sends.
+For registries, start with `image_copier.py`. It uses the repository client in `image_registry.py`,
+which relies on `registry_session.py` for HTTP and authentication.
 """

@@ -1,4 +1,4 @@
-"""Why no manager of a swarm answers requests, and what to do about it."""
+"""Errors that explain why no swarm manager is available, and how to recover."""
 
 from collections.abc import Mapping
 
@@ -8,7 +8,7 @@ UNREACHABLE = "cannot be reached"
 
 
 class NoManager(kit.NoAnswer):
-    """None of the known managers answers as a member of the swarm."""
+    """None of the known managers responds as a member of the swarm."""
 
 
 class QuorumLost(kit.ResourceError):
@@ -16,7 +16,7 @@ class QuorumLost(kit.ResourceError):
 
 
 class SwarmLocked(QuorumLost, kit.NoAnswer):
-    """All managers that answer are locked. The next `up` unlocks them."""
+    """The swarm is unavailable because managers are locked. The next `up` unlocks them."""
 
     may_be_gone = False
 
@@ -25,7 +25,7 @@ def make_no_manager(
     states: Mapping[str, str],
     causes: Mapping[str, str],
 ) -> NoManager:
-    """Return the error for hosts in these states; `causes` say why some do not answer."""
+    """Build a `NoManager` error that lists each host's state and why any are unreachable."""
     listed = ", ".join(f"{host}: {state}" for host, state in states.items())
     reasons = dict.fromkeys(
         causes[host] for host, state in states.items() if state == UNREACHABLE
@@ -40,9 +40,9 @@ def make_quorum_lost(
     states: Mapping[str, str],
     leaderless: Mapping[str, str],
 ) -> QuorumLost:
-    """Return the error for hosts in these states.
+    """Build a `QuorumLost` error that lists each host's state and gives recovery instructions.
 
-    `leaderless` has the addresses of the managers without a leader, by name.
+    `leaderless` maps the names of the managers without a leader to their IP addresses.
     """
     listed = ", ".join(
         f"{host}: {'no leader' if host in leaderless else state}"
@@ -60,10 +60,10 @@ def make_quorum_lost(
 
 
 def make_recovery_command(address: str) -> str:
-    """Return the command by which one surviving manager continues alone.
+    """Return the shell command that recovers a swarm from a single surviving manager.
 
-    It keeps all services and secrets that it knows. The output is dropped, since it has
-    a join token, which belongs in no log.
+    The manager keeps all services and secrets in its copy of the state. The output is discarded
+    because it contains a join token, which must not be logged.
     https://docs.docker.com/engine/swarm/admin_guide/#recover-from-losing-the-quorum
     """
     return (

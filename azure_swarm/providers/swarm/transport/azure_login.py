@@ -1,8 +1,8 @@
-"""Finds the login to Azure and its cloud in the environment, as azure-native does.
+"""Selects the Azure login method and cloud from environment variables, as azure-native does.
 
-The order and the variables are those of provider/pkg/provider/auth_azidentity.go in
-pulumi/pulumi-azure-native. That provider also reads its settings in Pulumi's config,
-which Pulumi shows to no other provider.
+The variables and their precedence follow provider/pkg/provider/auth_azidentity.go in
+pulumi/pulumi-azure-native. azure-native also reads its settings from Pulumi config, but Pulumi does
+not pass those settings to other providers.
 """
 
 import enum
@@ -19,7 +19,7 @@ from azure_swarm.providers import kit
 if TYPE_CHECKING:
     from azure.core.credentials import TokenCredential
 
-# The clouds by the names that azure-native accepts, and by those of `az`.
+# Resource Manager hostnames, keyed by the cloud names that azure-native and `az` use.
 _HOSTS = {
     "public": "management.azure.com",
     "azurecloud": "management.azure.com",
@@ -32,13 +32,13 @@ _HOSTS = {
 _CLI_SECONDS = 30
 
 Fetch = Callable[[str, str], Any]
-"""Returns the JSON at an address, for a bearer token."""
+"""A function that fetches JSON from a URL, authenticating with a bearer token."""
 
 
 class Login(enum.StrEnum):
-    """The ways to log in, by the variables that decide on them.
+    """The Azure login methods. Each value is the environment variable that selects the method.
 
-    The first one that is set counts.
+    The first variable that is set takes precedence.
     """
 
     DEFAULT = "ARM_USE_DEFAULT_AZURE_CREDENTIAL"
@@ -50,7 +50,7 @@ class Login(enum.StrEnum):
 
 
 def find_login() -> Login:
-    """Return the way to log in."""
+    """Return the Azure login method that the environment selects, defaulting to the Azure CLI."""
     for login in Login:
         value = os.environ.get(login, "")
         # These two variables hold a path or a secret; the others are switches.
@@ -61,9 +61,9 @@ def find_login() -> Login:
 
 
 def require_login(subscription: str) -> None:
-    """Raise a `ResourceError` if the login must come from `az`, and `az` has none.
+    """Raise `ResourceError` if the login method is the Azure CLI and `az` is not logged in.
 
-    This check needs no connection.
+    This check does not need a network connection.
     """
     login = find_login()
     if login is Login.CLI and _read_account(subscription) is None:
@@ -74,7 +74,7 @@ def require_login(subscription: str) -> None:
 
 
 def explain(login: Login) -> str:
-    """Say, for an error, which login was used and why azure-native's may differ."""
+    """Return error text that names the login method used and why azure-native's may differ."""
     used = "the login of 'az', since no ARM_ variable asks for another"
     if login is not Login.CLI:
         used = f"the login of {login}"
@@ -86,13 +86,13 @@ def explain(login: Login) -> str:
 
 
 def find_host(login: Login, subscription: str) -> str:
-    """Return the address that tells where to log in and where the resource manager is."""
+    """Return the Azure cloud's base URL for discovering its login and Resource Manager URLs."""
     host = os.environ.get("ARM_METADATA_HOSTNAME")
     if not host:
         name = os.environ.get("ARM_ENVIRONMENT") or os.environ.get("AZURE_ENVIRONMENT")
         if not name:
             account = _read_account(subscription) if login is Login.CLI else None
-            # Without an account, the login fails with its reason.
+            # If `az` has no account, the login fails later and reports the cause.
             name = (account or {}).get("environmentName", "public")
         if name.lower() not in _HOSTS:
             raise kit.ResourceError(
@@ -104,7 +104,7 @@ def find_host(login: Login, subscription: str) -> str:
 
 
 def _read_account(subscription: str) -> dict[str, str] | None:
-    """Return the account of `az` for a subscription, or its selected one, or None."""
+    """Return `az account show` for a subscription (the default if empty), or None on failure."""
     command = ["az", "account", "show", "--output", "json"]
     if subscription:
         command += ["--subscription", subscription]
@@ -127,7 +127,10 @@ def make_credential(
     subscription: str,
     fetch: Fetch,
 ) -> "TokenCredential":
-    """Return the credential of a login; with `az`, for the subscription's tenant."""
+    """Return the azure-identity credential for a login method.
+
+    An Azure CLI credential uses the tenant of `subscription`.
+    """
     from azure import identity
 
     read = os.environ.get
@@ -141,7 +144,7 @@ def make_credential(
     if login is Login.DEFAULT:
         return identity.DefaultAzureCredential(
             process_timeout=_CLI_SECONDS,
-            # azure-native's SDK has no such logins.
+            # azure-native's SDK does not support these login methods.
             exclude_shared_token_cache_credential=True,
             exclude_visual_studio_code_credential=True,
             exclude_broker_credential=True,
@@ -179,7 +182,7 @@ def make_credential(
 
 
 def _read_assertion(fetch: Fetch) -> str:
-    """Return the token by which a CI system proves who it is."""
+    """Return a CI system's OIDC token from an environment variable, a file or GitHub Actions."""
     if token := os.environ.get("ARM_OIDC_TOKEN"):
         return token
     if path := os.environ.get("ARM_OIDC_TOKEN_FILE_PATH"):

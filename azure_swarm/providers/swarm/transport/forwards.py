@@ -1,6 +1,6 @@
-"""Local addresses that end at a port of a host, over the SSH of the provider.
+"""Forwards local ports to ports on hosts through the provider's SSH connections.
 
-Docker pushes to a registry this way.
+Docker uses these tunnels to push images to a registry.
 """
 
 import asyncio
@@ -22,16 +22,16 @@ _Streams = tuple[asyncssh.SSHReader[bytes], asyncssh.SSHWriter[bytes]]
 
 
 class Forwards:
-    """Listens while the plugin runs, and reaches a host once a client connects."""
+    """SSH port forwards that listen while the plugin runs, and connect to a host on demand."""
 
     def __init__(self, hosts: SshHosts, ends: Mapping[str, str]) -> None:
         self._hosts = hosts
         self._tasks: list[asyncio.Task[None]] = []
         for address, end in ends.items():
             ip, _, port = address.rpartition(":")
-            # The socket listens from here on, so a client that connects before the task
-            # runs waits. It is shared, since the provider of a replaced host listens
-            # here, too, until the host is deleted.
+            # Listen immediately, so that clients that connect before the task runs are queued. The
+            # port is shared because a replaced host's provider also listens on it until that host
+            # is deleted.
             try:
                 listener = socket.create_server((ip, int(port)), reuse_port=True)
             except OSError as error:
@@ -83,7 +83,7 @@ async def _copy(
     reader: asyncio.StreamReader | asyncssh.SSHReader[bytes],
     writer: asyncio.StreamWriter | asyncssh.SSHWriter[bytes],
 ) -> None:
-    """Copy until the sender has finished. The other direction goes on."""
+    """Copy one direction of a connection until EOF, leaving the other direction open."""
     with contextlib.suppress(OSError, asyncssh.Error):
         while block := await reader.read(_BLOCK):
             writer.write(block)

@@ -1,9 +1,9 @@
-"""The protocols of hosts and their engines.
+"""The interfaces for accessing hosts and their Docker engines, and their errors.
 
 `ssh_hosts.py` implements them over SSH, `tests/doubles/memory_swarm.py` in memory.
 
 kit.ResourceError
-├── EngineError      the engine answered with an error status
+├── EngineError      the engine responded with an error status
 └── HostUnreachable  the host, or the engine on it, cannot be reached
 """
 
@@ -13,15 +13,15 @@ from typing import Any, Protocol
 from azure_swarm.providers import kit
 
 CONNECT_SECONDS = 15
-"""How long to wait for a host that does not answer."""
+"""The timeout for connecting to a host."""
 GONE = 404
-"""The engine's answer for an object that does not exist."""
+"""The HTTP status that Docker returns for an object that does not exist."""
 
 HOST_INPUT = kit.Property("string", "The host's name.", required=True, replaces=True)
 """The input `host` of the resources that belong to one host."""
-# The managers' answers while they elect a leader or one of them steps down (moby,
-# swarmkit); this takes seconds. Each text is too long to be part of a name by chance:
-# "minecraft" contains "raft".
+# Errors that managers return for a few seconds while they elect a leader or a manager steps down
+# (moby, swarmkit). Each string is long enough not to match an object's name by accident, as "raft"
+# would match "minecraft".
 _TRANSIENT = (
     "The swarm does not have a leader",
     "This node is not a swarm manager",
@@ -34,15 +34,15 @@ _TRANSIENT = (
     "raft: no elected cluster leader",
     "raft: node is not yet part of a raft cluster",
     "raft: stopped",
-    # Until a demoted manager has left the consensus.
+    # Returned until a demoted manager has left the Raft consensus.
     "is a member of the raft cluster",
 )
-# These answers are final, even if an object's name in them looks like a transient error.
+# These statuses are never transient, even if an object's name in the message matches `_TRANSIENT`.
 _FINAL = (GONE, 409)
 
 
 class EngineError(kit.ResourceError):
-    """The engine refused a request, with this HTTP `status` and its own message."""
+    """An error response from the Docker engine, with its HTTP `status` and message."""
 
     def __init__(self, status: int, message: str) -> None:
         super().__init__(message)
@@ -50,7 +50,7 @@ class EngineError(kit.ResourceError):
 
     @property
     def is_transient(self) -> bool:
-        """True if the managers will answer otherwise in a few seconds."""
+        """Whether the error should clear within seconds, as during a leader election."""
         if self.status in _FINAL:
             return False
         return any(text in str(self) for text in _TRANSIENT)
@@ -72,12 +72,13 @@ class Engine(Protocol):
         body: Any = None,
         registry_auth: Mapping[str, str] | None = None,
     ) -> Any:
-        """Send a request and return the decoded JSON, or None if the answer is empty.
+        """Send a Docker API request and return the decoded JSON, or None for an empty response.
 
-        `path` has neither version nor query (`/services/create`); `registry_auth`
-        becomes X-Registry-Auth. Of a stream, as from a pull, return the last message.
-        Raises `EngineError` on a status of 400 or more and for a stream that ends with
-        an error, `HostUnreachable` when the connection fails.
+        `path` excludes the API version and the query, as in `/services/create`. `registry_auth` is
+        sent as X-Registry-Auth. For a streamed response, such as a pull, return the last message.
+
+        Raises `EngineError` for a status of 400 or higher, or a stream that ends with an error.
+        Raises `HostUnreachable` if the connection fails.
         """
 
     async def fetch(
@@ -86,14 +87,14 @@ class Engine(Protocol):
         *,
         query: Mapping[str, str] | None = None,
     ) -> bytes:
-        """Return an answer that is not JSON, such as a log. Raises as `request` does."""
+        """Return a raw response body, such as a log. Raises the same errors as `request`."""
 
 
 class Hosts(Protocol):
-    """The hosts by name. All resources of a run share one connection to each."""
+    """Provides access to hosts by name. All resources of a run share one connection per host."""
 
     async def engine(self, host: str) -> Engine:
-        """Return the engine of a host. Raises `HostUnreachable`."""
+        """Return a client for a host's Docker engine. Raises `HostUnreachable`."""
 
     async def run(
         self,
@@ -105,7 +106,7 @@ class Hosts(Protocol):
     ) -> str:
         """Run a shell command as the operator's user and return its output.
 
-        Secrets belong into `stdin`: other users see a command, and sudo logs it.
+        Pass secrets through `stdin`, because other users can see the command and sudo logs it.
 
         Raises `kit.ResourceError` with the command's error text if it fails,
         `HostUnreachable` if the connection fails or the command takes longer than
@@ -113,7 +114,7 @@ class Hosts(Protocol):
         """
 
     async def disconnect(self, host: str) -> None:
-        """Close the connection.
+        """Close the connection to a host.
 
-        The next use logs in again, and so has the user's present groups.
+        The next use logs in again, which picks up changes to the user's group memberships.
         """

@@ -1,6 +1,6 @@
-"""Copies of images between registries: what a copy consists of, and how it is sent.
+"""Plans and performs image copies between registries.
 
-What has arrived is not sent again, and no manifest is pulled twice.
+Blobs that the target already has are not uploaded again, and no manifest is pulled twice.
 """
 
 import dataclasses
@@ -17,47 +17,47 @@ from azure_swarm.providers.swarm.transport import (
     manifests,
 )
 
-# A copy of several layers at a time is faster where each connection has a limit.
+# Copying layers in parallel is faster when bandwidth is limited per connection.
 _LAYERS = 4
 _TAG_DIGITS = 12
 
 
 @dataclasses.dataclass(frozen=True)
 class Previous:
-    """The copy that services run."""
+    """The previously copied image, which services currently run."""
 
     digest: str
     source_digest: str
-    """The digest of the image that it was made from."""
+    """The digest of the source image from which the copy was made."""
     platforms: Sequence[str]
-    """Those of the hosts until now, which run tasks until they have left."""
+    """The previous platforms of the hosts. Old hosts keep running tasks until they leave."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Order:
-    """What is to be copied."""
+    """A request to copy an image from a source repository to a target repository."""
 
     source: image_registry.Repository
     digest: str
     """The digest of the image at the source."""
     target: image_registry.Repository | None
-    """None while a preview does not know the registry."""
+    """The destination repository, or None in a preview if the registry is not yet known."""
     platforms: Sequence[str] = ()
-    """Those of the hosts; without any, the image is copied whole."""
+    """The platforms of the hosts. If empty, all platforms of the image are copied."""
     previous: Previous | None = None
 
 
 @dataclasses.dataclass(frozen=True)
 class Plan:
-    """What a copy consists of."""
+    """The digest that a copied image will have, and the manifests to upload for it."""
 
     digest: str
     parts: Sequence[manifests.Manifest] = ()
-    """Its manifests, each after those that it names; none if the target has the copy."""
+    """The manifests to upload, in dependency order. Empty if the target already has the image."""
 
     @property
     def blobs(self) -> dict[str, int]:
-        """The sizes of its configurations and layers, by digest."""
+        """The sizes of the image's config and layer blobs, by digest."""
         blobs: dict[str, int] = {}
         for part in self.parts:
             blobs |= part.blobs
@@ -65,9 +65,10 @@ class Plan:
 
 
 class Copier:
-    """Copies images. Methods block, and raise `kit.ResourceError`.
+    """Copies images between registries. Methods block, and raise `kit.ResourceError`.
 
-    It remembers where blobs are, since images of one registry often have the same ones.
+    The copier remembers which repository holds each blob, because images in a registry often share
+    blobs.
     """
 
     def __init__(self) -> None:
@@ -76,7 +77,7 @@ class Copier:
         self._locks: dict[tuple[str, str], threading.Lock] = {}
 
     def plan(self, order: Order) -> Plan:
-        """Return what the copy consists of. It changes nothing, and repeats no request."""
+        """Determine which manifests to copy, using read-only requests without retries."""
         if not order.platforms:
             if order.target and order.target.find_digest(order.digest):
                 return Plan(order.digest)
@@ -91,7 +92,7 @@ class Copier:
         for platform in order.platforms:
             images = manifests.choose_images(offered, platform)
             if not images:
-                # Attestations are in an index as images of this platform.
+                # An index lists attestations as images for the platform unknown/unknown.
                 found = ", ".join(sorted(offered.keys() - {"unknown/unknown"}))
                 raise kit.ResourceError(
                     f"Image {order.source.server}/{order.source.name} must be for "
@@ -115,7 +116,7 @@ class Copier:
         plan: Plan,
         target: image_registry.Repository,
     ) -> dict[str, int]:
-        """Return the sizes of the blobs that the target lacks, by digest."""
+        """Return the sizes of the blobs that are missing from the target repository, by digest."""
         lacking = {}
         for digest, size in plan.blobs.items():
             if image_registry.repeat(functools.partial(target.has_blob, digest)):
@@ -131,9 +132,9 @@ class Copier:
         source: image_registry.Repository,
         target: image_registry.Repository,
     ) -> None:
-        """Send the blobs that the target lacks, and then the manifests.
+        """Upload the missing blobs to the target repository, and then the manifests.
 
-        The copy gets a tag, since some registries delete images without one.
+        The copy is tagged, because some registries delete untagged images.
         """
         with futures.ThreadPoolExecutor(_LAYERS) as pool:
             copies = [
@@ -149,7 +150,7 @@ class Copier:
             image_registry.repeat(functools.partial(target.put_manifest, part, tag))
 
     def _is_enough(self, order: Order, previous: Previous) -> bool:
-        """True if the previous copy has the images that the hosts would get now."""
+        """Return whether the previous copy has up-to-date images for all host platforms."""
         if order.target is None:
             return False
         copy = order.target.find_manifest(previous.digest)
@@ -174,7 +175,10 @@ class Copier:
         return [*parts, manifest]
 
     def _read(self, order: Order, digest: str) -> manifests.Manifest:
-        """Return a manifest of the source, which is asked last: it may count pulls."""
+        """Read a manifest from the cache, the target or the source, in that order.
+
+        The source is tried last because it may limit pulls.
+        """
         source = order.source
 
         def pull() -> manifests.Manifest:
@@ -204,7 +208,7 @@ class Copier:
         place = (target.server, digest)
 
         def send() -> None:
-            # The registry may take the blob from another repository of its own.
+            # The registry may be able to mount the blob from another of its repositories.
             other = self._places.get(place, "")
             if other == target.name and target.has_blob(digest):
                 return
@@ -223,7 +227,10 @@ def _list_platforms(
     manifest: manifests.Manifest,
     repository: image_registry.Repository,
 ) -> dict[str, list[str]]:
-    """Return the digests of images by platform. One without an index says it itself."""
+    """Return the digests of a manifest's images, by platform.
+
+    For a single image without an index, the platform is read from its config blob.
+    """
     if not manifest.config:
         return manifest.platforms
     size = manifest.blobs[manifest.config]

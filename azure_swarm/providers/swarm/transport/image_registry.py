@@ -1,4 +1,4 @@
-"""The images in a registry. The requests follow the OCI Distribution Specification."""
+"""A client for image repositories that follows the OCI Distribution Specification."""
 
 import contextlib
 import http.client
@@ -10,7 +10,7 @@ from typing import Any
 
 from azure_swarm.providers.swarm.transport import manifests, registry_session
 
-# What callers of a repository need with it.
+# Re-exported for callers of `Repository`.
 Manifest = manifests.Manifest
 Missing = registry_session.Missing
 RegistryError = registry_session.RegistryError
@@ -22,7 +22,7 @@ _BLOCK = 2**20
 
 
 class Repository:
-    """The images of one name in a registry. Methods block, and raise `RegistryError`."""
+    """A client for one repository in a registry. Methods block, and raise `RegistryError`."""
 
     def __init__(
         self,
@@ -60,10 +60,10 @@ class Repository:
         return manifest
 
     def find_digest(self, reference: str) -> str:
-        """Return the digest that a tag means now, or nothing if there is none.
+        """Return the digest that a tag currently points to, or "" if the tag does not exist.
 
-        This does not count towards a limit of pulls, unless the registry tells digests
-        only with the manifest.
+        This does not count towards pull limits, unless the registry omits the digest from HEAD
+        responses and the manifest must be downloaded.
         """
         try:
             with self._send("HEAD", f"manifests/{reference}", _ACCEPT) as answer:
@@ -76,9 +76,9 @@ class Repository:
         return manifest.digest if manifest else ""
 
     def put_manifest(self, manifest: Manifest, tag: str = "") -> None:
-        """Add an image whose parts are in the repository.
+        """Upload a manifest whose blobs or child manifests are already in the repository.
 
-        Registries may delete images without a tag.
+        Registries may delete the image if it has no `tag`.
         """
         headers = {"Content-Type": manifest.kind}
         path = f"manifests/{tag or manifest.digest}"
@@ -119,7 +119,7 @@ class Repository:
             self._send("DELETE", f"manifests/{digest}").close()
 
     def has_blob(self, digest: str) -> bool:
-        """True if the repository has a configuration or layer."""
+        """Return whether the repository contains the config or layer blob with this digest."""
         try:
             self._send("HEAD", f"blobs/{digest}").close()
         except Missing:
@@ -127,24 +127,24 @@ class Repository:
         return True
 
     def open_blob(self, digest: str) -> http.client.HTTPResponse:
-        """Return the content of a configuration or layer, to be read."""
+        """Open a config or layer blob for reading, as an HTTP response."""
         return self._send("GET", f"blobs/{digest}")
 
     def read_blob(self, digest: str, size: int) -> Iterator[bytes]:
-        """Yield all of a configuration or layer, in blocks."""
+        """Yield the entire content of a config or layer blob in chunks."""
         with self.open_blob(digest) as content, self._session.explain_errors():
             while size > 0:
                 block = content.read(min(size, _BLOCK))
                 if not block:
-                    # To `read`, a connection that is closed early is the end.
+                    # `read` reports a prematurely closed connection as a normal EOF.
                     raise http.client.IncompleteRead(block, size)
                 size -= len(block)
                 yield block
 
     def begin_upload(self, digest: str, other: str = "") -> str:
-        """Return where to send a blob.
+        """Start a blob upload and return the upload URL.
 
-        Return nothing if the registry has taken the blob from its repository `other`.
+        Return "" if the registry mounted the blob from the repository `other` instead.
         """
         path = "blobs/uploads/"
         if other:
@@ -155,7 +155,7 @@ class Repository:
         except RegistryError as error:
             if not other or error.is_passing:
                 raise
-            # The account may have no right to the other repository.
+            # The credentials may not have permission to read the other repository.
             return self.begin_upload(digest)
         with answer:
             if answer.status == http.HTTPStatus.CREATED:
@@ -170,7 +170,7 @@ class Repository:
         size: int,
         content: Iterable[bytes],
     ) -> None:
-        """Send a blob. The registry refuses it if it has another digest."""
+        """Upload a blob to the URL `place`. The registry rejects it if `digest` does not match."""
         url = registry_session.add_query(place, [("digest", digest)])
         headers = {
             "Content-Type": "application/octet-stream",

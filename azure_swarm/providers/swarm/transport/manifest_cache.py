@@ -1,4 +1,4 @@
-"""Manifests that this machine has read. Registries count each reading as a pull."""
+"""Caches image manifests locally, because registries count each manifest download as a pull."""
 
 import contextlib
 import os
@@ -12,10 +12,10 @@ from azure_swarm.providers.swarm.transport import manifests
 
 
 class ManifestCache:
-    """Manifests by digest, in memory and in files that only the user may read.
+    """Caches manifests by digest, in memory and in files that only the user can read.
 
-    A digest names one content, so nothing expires. If the files cannot be written, the
-    next command reads the manifests again.
+    Entries never expire, because a digest always identifies the same content. If the files cannot
+    be written, the next command downloads the manifests again.
     """
 
     def __init__(self) -> None:
@@ -27,7 +27,7 @@ class ManifestCache:
         digest: str,
         pull: Callable[[], manifests.Manifest],
     ) -> manifests.Manifest:
-        """Return a manifest. If several threads need a new one, only the first pulls it."""
+        """Return a cached manifest, calling `pull` on a miss. Concurrent threads share one pull."""
         with self._locks.setdefault(digest, threading.Lock()):
             manifest = self._known.get(digest) or _load(digest)
             if manifest is None:
@@ -59,5 +59,5 @@ def _save(manifest: manifests.Manifest) -> None:
 def _get_file(digest: str) -> pathlib.Path:
     caches = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
     cache = os.environ.get("AZURE_SWARM_CACHE") or f"{caches}/azure-swarm"
-    # A registry has written the digest, so it must not be read as a path.
+    # The digest comes from a registry, so escape it to prevent path traversal.
     return pathlib.Path(cache, "manifests", urllib.parse.quote(digest, safe=""))

@@ -1,6 +1,6 @@
-"""Manifests of images: what they consist of, and which platforms they are for.
+"""Parses image manifests to find their blobs, child images and platforms.
 
-The formats are those of the OCI Image Specification, and Docker's that came before them.
+Both the OCI Image Specification formats and the earlier Docker formats are supported.
 """
 
 import dataclasses
@@ -21,20 +21,20 @@ KINDS = (
 
 _FOREIGN = re.compile(r"\.(foreign|nondistributable)\.")
 _ARCHITECTURES = {"x86_64": "amd64", "x86-64": "amd64", "aarch64": "arm64"}
-# An engine takes an image of 32 bits if there is none of 64.
+# Docker falls back to a 32-bit image if there is no 64-bit image.
 _SMALLER = {"linux/amd64": "linux/386", "linux/arm64": "linux/arm"}
 
 
 @dataclasses.dataclass(frozen=True)
 class Manifest:
-    """The parts of an image, or the images of an index: one for each architecture."""
+    """An image manifest, which lists blobs, or an index, which lists an image per architecture."""
 
     kind: str
     content: bytes
 
     @property
     def digest(self) -> str:
-        """The digest. Unlike a tag, it can never name another image."""
+        """The manifest's SHA-256 digest, which, unlike a tag, always identifies the same image."""
         return f"sha256:{hashlib.sha256(self.content).hexdigest()}"
 
     @property
@@ -53,15 +53,15 @@ class Manifest:
 
     @property
     def config(self) -> str:
-        """The digest of the configuration; empty for an index."""
+        """The digest of the image's config blob, or "" for an index."""
         return str(self._fields.get("config", {}).get("digest", ""))
 
     @property
     def blobs(self) -> dict[str, int]:
-        """The sizes of the configuration and the layers, by digest.
+        """The sizes of the config and layer blobs, by digest.
 
-        Foreign layers are left out: they name addresses of their own, and a registry
-        need not have them.
+        Foreign layers are excluded, because they have their own download URLs and may not be in the
+        registry.
         """
         blobs = []
         if "config" in self._fields:
@@ -73,7 +73,7 @@ class Manifest:
         return {blob["digest"]: blob["size"] for blob in blobs}
 
     def make_index(self, digests: Collection[str]) -> "Manifest":
-        """Return an index with some of the images in this one."""
+        """Return a new index that contains only this index's images with the given digests."""
         images = self._fields["manifests"]
         fields = {
             "schemaVersion": 2,
@@ -89,9 +89,9 @@ class Manifest:
 
 
 def read_platform(fields: Mapping[str, Any]) -> str:
-    """Return the platform in a configuration or in an index, such as linux/amd64.
+    """Return the platform of an image config or index entry, such as linux/amd64.
 
-    It has no variant. It is empty if the image does not say.
+    The CPU variant is omitted. The result is empty if the image specifies no architecture.
     """
     architecture = fields.get("architecture")
     if not architecture:
@@ -101,9 +101,10 @@ def read_platform(fields: Mapping[str, Any]) -> str:
 
 
 def choose_images(offered: Mapping[str, list[str]], platform: str) -> list[str]:
-    """Return the images that a host may take, of those that are offered by platform.
+    """Return the digests of the images in `offered` that a host of this platform might pull.
 
-    They include all variants, such as amd64/v2, since only a host knows its processor.
+    All variants, such as amd64/v2, are included, because only the host knows which variant its CPU
+    supports.
     """
     own = "/".join(platform.split("/")[:2])
     for candidate in (own, _SMALLER.get(own, own), ""):

@@ -1,11 +1,11 @@
-"""HTTP requests to an image registry, with the login that it asks for, and their errors.
+"""Sends authenticated HTTP requests to an image registry, and defines their errors.
 
-The login follows the token specification of the Distribution project.
+Authentication follows the token specification of the Distribution project.
 
 RegistryError
-├── Missing     the registry does not have what was asked for
+├── Missing     the registry does not have the requested object
 ├── Untrusted   its certificate is not valid
-└── PullLimit   it allows no more pulls for some hours
+└── PullLimit   its pull rate limit is reached, which lasts for hours
 """
 
 import base64
@@ -34,7 +34,7 @@ _LONGEST_WAIT = 30.0
 
 
 class RegistryError(kit.ResourceError):
-    """A registry refused a request; `status` is the HTTP status, 0 if there was no answer."""
+    """A registry request failed. `status` is the HTTP status, or 0 if there was no response."""
 
     def __init__(
         self,
@@ -48,12 +48,12 @@ class RegistryError(kit.ResourceError):
 
     @property
     def is_passing(self) -> bool:
-        """True if the same request may succeed later."""
+        """Whether the error is transient, so that a retry may succeed."""
         return self.status in (0, 408, 429) or self.status >= 500
 
 
 class Missing(RegistryError):
-    """The registry does not have what was asked for."""
+    """The requested object does not exist in the registry."""
 
 
 class Untrusted(RegistryError):
@@ -61,21 +61,21 @@ class Untrusted(RegistryError):
 
     @property
     def is_passing(self) -> bool:
-        """False: nobody renews a certificate within seconds."""
+        """Always False: a certificate error is not transient, so a quick retry cannot succeed."""
         return False
 
 
 class PullLimit(RegistryError):
-    """The account, or this machine's address, has used up its pulls."""
+    """The registry's pull rate limit is reached for these credentials or this IP address."""
 
     @property
     def is_passing(self) -> bool:
-        """False: the limit lasts for hours."""
+        """Always False: a pull rate limit lasts for hours, so the error is not transient."""
         return False
 
 
 class Session:
-    """Requests about one repository. Several threads may send them at once."""
+    """A thread-safe HTTP session for one repository of a registry."""
 
     def __init__(
         self,
@@ -92,18 +92,19 @@ class Session:
         if login:
             account = f"{login['username']}:{login['password']}"
             self._basic = f"Basic {base64.b64encode(account.encode()).decode()}"
-        # By the actions that they allow, so that a read takes no token from an upload.
+        # Authorization headers, keyed by the actions that they allow, so that a read does not
+        # replace an upload's token.
         self._authorizations: dict[str, str] = {}
 
-        # Like Docker's engine, use no TLS on this machine itself. The sandbox's
-        # registries, on port 443, do have it.
+        # Like Docker, use plain HTTP for loopback registries. The sandbox's registries, on port
+        # 443, do use TLS.
         is_plain = server.startswith(("127.", "localhost:")) and ":" in server
         scheme = "http" if is_plain else "https"
         host = _DOCKER_HUB if server == names.DOCKER_HUB else server
         self._root = f"{scheme}://{host}"
 
         handlers: list[urllib.request.BaseHandler] = [_Redirects()]
-        # Loading the system's authorities takes a tenth of a second.
+        # Loading the system's CA certificates takes a tenth of a second.
         if authorities or not is_plain:
             context = ssl.create_default_context()
             for authority in authorities:
@@ -118,9 +119,9 @@ class Session:
         headers: Mapping[str, str] | None = None,
         content: Iterable[bytes] | bytes | None = None,
     ) -> http.client.HTTPResponse:
-        """Send a request, and log in if the registry asks for it.
+        """Send a request, authenticating if the registry requires it.
 
-        `path` starts at the repository, or is an address that the registry has named.
+        `path` is relative to the repository, or is a URL that the registry returned.
         """
         url = urllib.parse.urljoin(f"{self._root}/v2/{self._name}/", path)
         actions = "pull" if method in ("GET", "HEAD") else "pull,push"
@@ -152,15 +153,15 @@ class Session:
                     raise
                 self._authorizations[actions] = authorization
                 if isinstance(content, Iterator):
-                    # The content is used up, so the caller must begin again.
+                    # The content iterator is consumed, so the caller must restart the upload.
                     raise RegistryError(str(self._explain(error)), 0) from error
-            # Not the stored one: another thread may have replaced it with a token for
+            # Do not use the stored token: another thread may have replaced it with a token for
             # other repositories.
             return attempt(authorization)
 
     @contextlib.contextmanager
     def explain_errors(self) -> Iterator[None]:
-        """Raise a `RegistryError` if a request fails, or the reading of its answer."""
+        """Convert errors from sending a request or reading its response into `RegistryError`."""
         try:
             yield
         except urllib.error.HTTPError as error:
@@ -180,7 +181,7 @@ class Session:
             raise RegistryError(sentence, 0) from error
 
     def _log_in(self, challenges: Iterable[str], actions: str) -> str:
-        """Return the header Authorization that the registry asks for."""
+        """Return the Authorization header for the registry's challenge: Bearer or Basic."""
         asked = {}
         for challenge in challenges:
             if challenge.lower().startswith("bearer "):
@@ -215,7 +216,7 @@ class Session:
             ) from error
 
     def _explain(self, error: urllib.error.HTTPError) -> RegistryError:
-        """Return an error of one sentence, with the registry's own words if it has any."""
+        """Convert an HTTP error to a `RegistryError` that quotes the registry's message, if any."""
         try:
             said = json.load(error)["errors"][0]["message"]
         except (ValueError, LookupError, TypeError, OSError, http.client.HTTPException):
@@ -243,7 +244,7 @@ class Session:
 
 
 class _Redirects(urllib.request.HTTPRedirectHandler):
-    """Follows a redirect with the same method, and with the login on the same host only."""
+    """Follows redirects, keeping the HTTP method and sending credentials only to the same host."""
 
     def redirect_request(
         self,
@@ -253,8 +254,8 @@ class _Redirects(urllib.request.HTTPRedirectHandler):
         following = super().redirect_request(request, *answer)
         if following is None:
             return None
-        # A storage signs an address for one method, and before 3.13 Python follows a
-        # HEAD with a GET.
+        # A signed storage URL is valid for only one method, and Python before 3.13 turns a
+        # redirected HEAD into a GET.
         following.method = request.get_method()
         authorization = request.get_header("Authorization")
         if authorization and _is_same_host(request.full_url, following.full_url):
@@ -263,7 +264,7 @@ class _Redirects(urllib.request.HTTPRedirectHandler):
 
 
 def _is_same_host(first: str, second: str) -> bool:
-    """True if two addresses have the same scheme, host and port."""
+    """True if two URLs have the same scheme, host and port."""
     hosts = set()
     for url in (first, second):
         parts = urllib.parse.urlsplit(url)
@@ -273,13 +274,13 @@ def _is_same_host(first: str, second: str) -> bool:
 
 
 def add_query(url: str, parameters: list[tuple[str, str]]) -> str:
-    """Return an address with more parameters."""
+    """Return the URL with the query parameters appended."""
     separator = "&" if "?" in url else "?"
     return url + separator + urllib.parse.urlencode(parameters)
 
 
 def repeat(action: Callable[[], _T]) -> _T:
-    """Do something that may fail because a registry is busy, up to five times."""
+    """Call `action`, retrying transient registry errors with backoff for up to five attempts."""
     for wait in _WAITS:
         try:
             return action()

@@ -1,6 +1,6 @@
-"""Requests to Azure Resource Manager, with the same login and cloud as azure-native.
+"""An Azure Resource Manager client that uses the same login and cloud as azure-native.
 
-azure-identity is imported with the first request, since most runs send none.
+azure-identity is imported on the first request, because most runs do not call Azure.
 """
 
 import asyncio
@@ -22,10 +22,10 @@ _API_VERSION = "2023-07-01"
 _OPERATION_SECONDS = 600
 _OPERATION = "Azure-AsyncOperation"
 _ENDED = ("Succeeded", "Failed", "Canceled")
-# Azure's limits of requests are by the minute.
+# Azure's rate limits apply per minute.
 _THROTTLE_SECONDS = 120
 POLL_SECONDS = 5
-"""How long to wait between two reads, unless Azure says so: it allows 12 a minute."""
+"""The polling interval if Azure sends no Retry-After header. Azure allows 12 reads a minute."""
 _ACCEPTED = 202
 _UNAUTHORIZED = 401
 _FORBIDDEN = 403
@@ -34,7 +34,7 @@ _THROTTLED = 429
 
 
 class RequestRefused(kit.ResourceError):
-    """Azure refused or failed a request; `status` is that of HTTP, 0 without an answer."""
+    """An Azure request failed. `status` is the HTTP status, or 0 if there was no response."""
 
     def __init__(self, status: int, message: str, headers: Any = None) -> None:
         super().__init__(f"Azure Resource Manager: {' '.join(message.split())}")
@@ -48,10 +48,10 @@ class RequestRefused(kit.ResourceError):
 
 
 class ResourceManager:
-    """Sends requests. It logs in with the first one to each subscription."""
+    """An Azure Resource Manager client that logs in on its first request to each subscription."""
 
     def __init__(self) -> None:
-        # The addresses of the resource manager, and the clients, by subscription.
+        # The Resource Manager URL and the client for each subscription.
         self._clients: dict[str, tuple[str, _Client]] = {}
 
     async def send(
@@ -62,7 +62,7 @@ class ResourceManager:
         *,
         version: str = _API_VERSION,
     ) -> kit.Plain:
-        """Send a request, wait until its operation has ended, and return the answer.
+        """Send a request, wait for any asynchronous operation, and return the response body.
 
         Raises `RequestRefused`.
         """
@@ -83,13 +83,13 @@ class ResourceManager:
         url: str,
         body: kit.Plain | None,
     ) -> kit.Plain:
-        """Send a request, and follow its answer to the result.
+        """Send a request and poll any asynchronous operation until its result is available.
 
         https://learn.microsoft.com/azure/azure-resource-manager/management/async-operations
         """
         status, headers, answer = await self._request(method, url, body)
         path = url.partition("?")[0]
-        # New passwords are only in the answer of `Location`.
+        # Generated passwords are returned only by the `Location` URL.
         is_followed = _OPERATION in headers and "/generateCredentials" not in path
         has_ended = is_followed and await self._wait_for_operation(path, headers)
         is_under_way = _read_state(answer) not in _ENDED or is_followed
@@ -105,9 +105,10 @@ class ResourceManager:
         return answer
 
     async def _wait_for_operation(self, path: str, headers: Any) -> bool:
-        """Wait for the operation that an answer names. Only that knows why it fails.
+        """Poll the Azure-AsyncOperation URL and return True once the operation succeeds.
 
-        False if it may not be read, as with the role of an older release.
+        Only this URL reports why an operation failed. Return False if reading it is forbidden, as
+        with the role that an older release created.
         """
         address = headers[_OPERATION]
         while True:
@@ -127,7 +128,7 @@ class ResourceManager:
                 raise RequestRefused(status, f"{path} failed with {code}: {reason}")
 
     async def _wait_for_resource(self, url: str, headers: Any) -> kit.Plain:
-        """Wait until a resource has stopped changing, and return it."""
+        """Poll a resource until its provisioning has finished, and return the resource."""
         while True:
             await asyncio.sleep(_read_pause(headers))
             status, headers, found = await self._request("GET", url)
@@ -144,7 +145,7 @@ class ResourceManager:
         url: str,
         body: kit.Plain | None = None,
     ) -> tuple[int, Any, kit.Plain]:
-        """Send a request, and again when Azure says if it has had too many."""
+        """Send a request, retrying after the Retry-After delay if Azure throttles it."""
         waited = 0.0
         while True:
             try:
@@ -157,7 +158,7 @@ class ResourceManager:
             await asyncio.sleep(pause)
 
     async def list_all(self, path: str, *, version: str) -> list[kit.Plain]:
-        """List resources, from all pages; none if their resource group does not exist.
+        """List resources from all result pages, or return [] if the resource group is missing.
 
         Raises `RequestRefused`.
         """
@@ -180,11 +181,11 @@ class ResourceManager:
         url: str,
         body: kit.Plain | None = None,
     ) -> tuple[int, Any, kit.Plain]:
-        """Send a request, again if Azure is busy; return status, headers and answer."""
+        """Send a blocking request with the SDK's retries, and return status, headers and body."""
         try:
             from azure.core import exceptions
         except ModuleNotFoundError as error:
-            # `destroy` and `refresh` get the provider of the program that ran last.
+            # `destroy` and `refresh` use the provider plugin of the program that ran last.
             raise kit.ResourceError(
                 "The provider of azure-swarm-core cannot ask Azure: "
                 "run `python -m azure_swarm.plugins` where azure-swarm is installed."
@@ -199,7 +200,7 @@ class ResourceManager:
             address = url if "://" in url else f"{endpoint}{url}"
             response = _send(client, method, address, body)
         except exceptions.HttpResponseError as error:
-            # The whole message repeats Azure's answer, code and all.
+            # Prefer Azure's own message. The exception's text repeats it with the error code.
             text = (error.error and error.error.message) or error.message
             for detail in error.error.details if error.error else ():
                 text += f" {detail.message}"
@@ -216,7 +217,7 @@ class ResourceManager:
 
 
 async def ignore_gone(request: Awaitable[_T]) -> _T | None:
-    """Return the answer to a request, or None if the resource does not exist."""
+    """Await an Azure request and return its result, or None if the resource does not exist."""
     try:
         return await request
     except RequestRefused as error:
@@ -226,31 +227,34 @@ async def ignore_gone(request: Awaitable[_T]) -> _T | None:
 
 
 def _read_pause(headers: Any) -> float:
-    """Return how many seconds Azure wants to be left alone."""
+    """Return the Retry-After delay in seconds, or the default polling interval."""
     seconds = headers.get("Retry-After", "")
     return float(seconds) if seconds.isdecimal() else POLL_SECONDS
 
 
 def read_reason(error: kit.Plain) -> str:
-    """Return the messages of an error. Often only its details have the cause."""
+    """Join an Azure error's message with its nested details, which often hold the real cause."""
     details = [read_reason(detail) for detail in error.get("details") or ()]
     return " ".join([error.get("message") or "Azure names no reason.", *details])
 
 
 def _read_state(resource: kit.Plain) -> str:
-    """Return the provisioning state. A resource without one changes at once."""
+    """Return a resource's provisioning state, defaulting to "Succeeded".
+
+    Resources without a provisioning state are changed synchronously.
+    """
     properties = resource.get("properties") or {}
     return str(properties.get("provisioningState", "Succeeded"))
 
 
 def read_subscription(url: str) -> str:
-    """Return the subscription in an id or address; empty if it has none."""
+    """Return the subscription id in a resource id or URL, or "" if there is no subscription."""
     rest = url.partition("/subscriptions/")[2]
     return rest.partition("/")[0]
 
 
 def _log_in(login: azure_login.Login, subscription: str) -> "tuple[str, _Client]":
-    """Return the resource manager's address, and a client that is logged in to it."""
+    """Return the Resource Manager URL and an authenticated client for it."""
     from azure.core.pipeline import policies
 
     host = azure_login.find_host(login, subscription)

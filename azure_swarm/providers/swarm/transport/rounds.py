@@ -8,11 +8,11 @@ from typing import Any
 from azure_swarm.providers.swarm.transport import waiting
 
 SECONDS = 0.25
-"""The shortest time between the beginnings of two rounds."""
+"""The minimum interval between the starts of two batched reads."""
 
 
 class Rounds:
-    """Reads in one round all keys that were asked for since the round before."""
+    """Batches reads: each round fetches all keys requested since the previous round."""
 
     def __init__(self, read: Callable[[Sequence[str]], Awaitable[Any]]) -> None:
         self._read = read
@@ -21,14 +21,14 @@ class Rounds:
         self._latest_start = -math.inf
 
     async def join(self, key: str) -> Any:
-        """Return what the next round reads for this key and all others.
+        """Add a key to the next batched read and return the result of the whole batch.
 
-        It begins after this call, so it sees what the caller has written.
+        The read starts after this call, so it reflects the caller's earlier writes.
         """
         self._keys.add(key)
         if self._next is None:
             self._next = asyncio.ensure_future(self._run())
-        # Shielded, since a caller that gives up must not cancel it for the others.
+        # Shield the shared read, so that one cancelled caller does not cancel it for all.
         return await asyncio.shield(self._next)
 
     async def _run(self) -> Any:

@@ -1,9 +1,8 @@
-"""Connects to hosts over SSH: one connection for each, also to its Docker socket.
+"""Connects to hosts and their Docker sockets, using one SSH connection per host.
 
-Every connection trusts certificates of the cluster's authority and nothing else. The
-user's own SSH configuration, agent and known hosts play no part. Since Docker's socket
-is a channel, no local socket or file can outlive the process, which the engine may kill
-at any time.
+Only host certificates signed by the cluster's CA are trusted. The user's SSH configuration, agent
+and known hosts are ignored. The Docker socket is reached through an SSH channel, so no local socket
+or file is left behind if Pulumi kills the process, which it may do at any time.
 """
 
 import asyncio
@@ -38,7 +37,10 @@ _JUMP = " jump host"
 
 
 def make_proxy_command(template: str, host: str, port: int) -> list[str]:
-    """Return the words of a proxy command for a host; none if the template is empty."""
+    """Split an SSH proxy command into arguments and expand %h, %p and %%.
+
+    An empty template returns an empty list.
+    """
     values = {"%h": host, "%p": str(port), "%%": "%"}
     return [
         _PLACEHOLDER.sub(lambda match: values[match[0]], word)
@@ -47,7 +49,7 @@ def make_proxy_command(template: str, host: str, port: int) -> list[str]:
 
 
 class SshHosts:
-    """`Hosts` over SSH, for one event loop."""
+    """Implements the `Hosts` protocol over SSH. An instance belongs to a single event loop."""
 
     def __init__(
         self,
@@ -63,12 +65,12 @@ class SshHosts:
         self._dials: dict[str, asyncio.Task[asyncssh.SSHClientConnection]] = {}
 
     def add_addresses(self, addresses: Mapping[str, str]) -> None:
-        """Add addresses of hosts. Those that are known already stay."""
+        """Register the network addresses of more hosts, without overwriting existing entries."""
         merged = {**addresses, **(self._access.addresses or {})}
         self._access = dataclasses.replace(self._access, addresses=merged)
 
     async def engine(self, host: str) -> "SocketEngine":
-        """Return the engine of a host; see `Hosts.engine`."""
+        """Return a client for a host's Docker engine; see `Hosts.engine`."""
         return SocketEngine(host, await self._connect(host), self._docker_socket)
 
     async def open(
@@ -140,9 +142,9 @@ class SshHosts:
             await self.disconnect(host)
 
     async def _connect(self, host: str) -> asyncssh.SSHClientConnection:
-        """Return the connection to a host.
+        """Return the SSH connection to a host, opening it if necessary.
 
-        Callers share one attempt to open it, and its failure.
+        Concurrent callers share one connection attempt, and all receive its error if it fails.
         """
         if self._access.jump_host and host == self._access.jump_name:
             host = _JUMP
@@ -153,7 +155,7 @@ class SshHosts:
             dial = asyncio.ensure_future(self._open(host))
             dial.add_done_callback(lambda done: self._keep(host, done))
             self._dials[host] = dial
-        # Shielded, since a caller that gives up must not cancel it for the others.
+        # Shield the shared attempt, so that one cancelled caller does not cancel it for all.
         return await asyncio.shield(self._dials[host])
 
     def _keep(
@@ -191,7 +193,7 @@ class SshHosts:
                 tunnel=tunnel or (),
                 proxy_command=proxy_command or None,
                 username=access.user,
-                # With an empty list, asyncssh would use the user's own.
+                # With an empty list, asyncssh would fall back to the user's own keys.
                 client_keys=keys or None,
                 known_hosts=asyncssh.import_known_hosts(known_hosts),
                 host_key_alias=name,
@@ -219,9 +221,10 @@ def _describe(error: Exception) -> str:
 
 
 def _decode(content: bytes) -> Any:
-    """Decode an answer, or the last message of a stream.
+    """Decode a JSON response from Docker, or the last message of a JSON stream.
 
-    A stream has sent its status before it fails, so that message is its error.
+    A stream sends its HTTP status before it can fail, so it reports an error in its last message.
+    That error is raised as `EngineError`.
     """
     _, _, last = content.strip().rpartition(b"\n")
     answer = json.loads(last) if last else None
@@ -231,7 +234,7 @@ def _decode(content: bytes) -> Any:
 
 
 class SocketEngine:
-    """The `Engine` behind a host's Docker socket; `SshHosts` owns the connection."""
+    """A Docker API client that reaches a host's socket over a connection owned by `SshHosts`."""
 
     def __init__(
         self,
@@ -240,7 +243,7 @@ class SocketEngine:
         path: str,
     ) -> None:
         self._host = host
-        # Each request is a channel of the connection.
+        # Each request opens its own channel on the SSH connection.
         self._client = kit.HttpClient(
             lambda: connection.open_unix_connection(path),
             seconds=REQUEST_SECONDS,
@@ -257,12 +260,12 @@ class SocketEngine:
     ) -> Any:
         """Send a request; see `Engine.request`.
 
-        Without a version in the path, the engine's newest API answers.
+        Without a version in the path, Docker uses its newest API version.
         """
         headers = {}
         if registry_auth:
-            # Sorted, since swarm keeps the text in the spec and moves tasks whose text
-            # differs when constraints change.
+            # Sort the keys: Swarm stores this string in the spec, and when constraints change, it
+            # replaces tasks whose string differs.
             text = json.dumps(dict(registry_auth), sort_keys=True)
             encoded = base64.urlsafe_b64encode(text.encode())
             headers["X-Registry-Auth"] = encoded.decode()
@@ -281,7 +284,7 @@ class SocketEngine:
         *,
         query: Mapping[str, str] | None = None,
     ) -> bytes:
-        """Return an answer that is not JSON; see `Engine.fetch`."""
+        """Return a raw response body without decoding it as JSON; see `Engine.fetch`."""
         return await self._send("GET", path, query=query)
 
     async def _send(self, method: str, path: str, **options: Any) -> bytes:

@@ -1,4 +1,4 @@
-"""The client of a swarm's API: finds a manager that answers, and sends it requests."""
+"""A Swarm API client that finds a responding manager and sends requests to it."""
 
 import asyncio
 import contextlib
@@ -33,19 +33,19 @@ _ELECTION_SECONDS = 60
 _ELSEWHERE = "in another swarm"
 # The states of a host that is not a manager of the swarm, and will not become one by itself.
 _OUTSIDE = (LocalState.INACTIVE.value, _ELSEWHERE)
-# How long to wait for a manager that answered earlier in this run: its sshd may
+# How long to wait for a manager that responded earlier in this run: its sshd may
 # restart, or the network may be down.
 _RETURN_SECONDS = 30
-# If no manager answers, the other resources of the run do not search again for this long.
+# If no manager responds, the other resources of the run do not search again for this long.
 _ABSENCE_SECONDS = 30
-# How long a preview waits for an answer.
+# How long a preview waits for a response.
 _PREVIEW_SECONDS = 20
 _T = TypeVar("_T")
 _Listing = asyncio.Task[list[ApiObject] | None]
 
 
 class SwarmClient:
-    """The swarm of a provider's configuration. All resources of a run share it."""
+    """The API client for a provider's configured swarm, shared by all resources of a run."""
 
     def __init__(
         self,
@@ -59,14 +59,14 @@ class SwarmClient:
         # Paths of the objects that were replaced in this run; they are deleted once no
         # service uses them.
         self.superseded: set[str] = set()
-        # By host, the nodes that get no more requests in this run: others that leave
-        # must not rely on them.
+        # Ids of the nodes that this run takes out of traffic, by host. Other leaving nodes must not
+        # rely on them.
         self.retired: dict[str, str] = {}
-        # The program's hosts; none in a run without it, such as `destroy`.
+        # The hosts that the program declares. Empty if the program does not run, as in `destroy`.
         self.planned_hosts: Sequence[str] = ()
-        # The hosts that this run deletes in the end: no data may go there.
+        # The hosts that this run will delete. Data must not be moved to them.
         self.leaving: frozenset[str] = frozenset()
-        # Held while a service stops others to get their data.
+        # Held while a service stops other services to take over their data.
         self.data_lock = asyncio.Lock()
         # When this run first saw each node serve, for `successors.Ages`.
         self.first_seen: dict[tuple[str, str], float] = {}
@@ -75,27 +75,27 @@ class SwarmClient:
         self._return_deadline: float | None = None
         self._remembered: list[str] = []
         self._swarm_id = ""
-        # The manager that requests go to, and the search for it.
+        # The manager that receives requests, and the lock held while searching for a manager.
         self._manager = ""
         self._search = asyncio.Lock()
         self.has_answered = False
-        """Whether a manager has answered in this run."""
+        """Whether a manager has responded in this run."""
         self._absence: NoManager | QuorumLost | None = None
         self._absent_until = 0.0
-        # The addresses of managers without a leader, by host.
+        # The IP addresses of managers without a leader, by host.
         self._leaderless: dict[str, str] = {}
-        # Why hosts do not answer.
+        # The reason why each unreachable host failed to respond.
         self._causes: dict[str, str] = {}
         # The latest shared listings by path, with their times.
         self._listings: dict[str, tuple[float, _Listing]] = {}
-        # The rounds by the function that they call.
+        # One request batcher for each polling function.
         self._rounds: dict[object, rounds.Rounds] = {}
 
     def remember(self, managers: Iterable[str], swarm_id: str = "") -> None:
-        """Add managers of earlier runs, since the wanted ones may not be members yet.
+        """Add managers from earlier runs, because the desired managers may not have joined yet.
 
-        With an id, only managers of that swarm count from now on: a new host may be in
-        a swarm of its own.
+        If `swarm_id` is given, only managers of that swarm are used from now on, because a new host
+        may belong to a separate swarm.
         """
         self._remembered += [name for name in managers if name not in self._remembered]
         if swarm_id not in ("", self._swarm_id):
@@ -105,12 +105,12 @@ class SwarmClient:
 
     @property
     def known_managers(self) -> list[str]:
-        """The wanted managers, then the remembered ones."""
+        """The desired managers, followed by the managers remembered from earlier runs."""
         former = [name for name in self._remembered if name not in self.wanted_managers]
         return [*self.wanted_managers, *former]
 
     async def inspect(self, host: str) -> EngineInfo | None:
-        """Return the membership that a host's engine reports; None if it is unreachable."""
+        """Return a host's swarm status from its Docker engine, or None if it is unreachable."""
         try:
             engine = await self.hosts.engine(host)
             answer = await engine.request("GET", "/info")
@@ -131,13 +131,13 @@ class SwarmClient:
         self._causes[host] = cause.rstrip(".")
 
     async def inspect_all(self, hosts: Iterable[str]) -> dict[str, EngineInfo | None]:
-        """Inspect several hosts at once."""
+        """Read the swarm status of several hosts concurrently."""
         names = list(hosts)
         engines = await asyncio.gather(*(self.inspect(name) for name in names))
         return dict(zip(names, engines, strict=True))
 
     async def request(self, method: str, path: str, **options: Any) -> Any:
-        """Send a request to a manager; wait out an election.
+        """Send a request to a manager, retrying during a leader election.
 
         Raises `NoManager`, `QuorumLost`, `EngineError`.
         """
@@ -153,7 +153,7 @@ class SwarmClient:
                 await waiter.pause(str(error).rstrip("."))
 
     async def fetch(self, path: str, **options: Any) -> bytes:
-        """Return an answer that is not JSON.
+        """Send a GET request to a manager and return the raw response body.
 
         Raises `NoManager`, `EngineError`, `HostUnreachable`.
         """
@@ -161,7 +161,7 @@ class SwarmClient:
         return await manager.fetch(path, **options)
 
     async def manager(self) -> Engine:
-        """Return the engine of a manager that answers and has a leader.
+        """Return the Docker client of a manager that responds and has a leader.
 
         Raises `NoManager`, `QuorumLost`.
         """
@@ -175,18 +175,18 @@ class SwarmClient:
             return await self.hosts.engine(self._manager)
 
     def expect_manager(self) -> None:
-        """Forget that no manager answered: one has joined or is about to."""
+        """Clear the cached search failure and listings, because a manager is becoming available."""
         self._absence = None
         self._listings.clear()
 
     @property
     def lacks_leader(self) -> bool:
-        """True if, when last asked, a manager had no leader or the swarm was locked."""
+        """Whether the last check found a manager without a leader, or a locked swarm."""
         return bool(self._leaderless) or isinstance(self._absence, QuorumLost)
 
     @property
     def has_ended(self) -> bool:
-        """True if, when last asked, all known managers were in no swarm or another one."""
+        """Whether the last search found that no known manager belongs to this swarm anymore."""
         return isinstance(self._absence, NoManager) and not self.possible_members
 
     async def await_leader(self, hosts: Iterable[str]) -> None:
@@ -199,9 +199,10 @@ class SwarmClient:
             await self.manager()
 
     async def _find_manager(self) -> str:
-        """Find a manager that answers.
+        """Return the name of a responding manager.
 
-        Waits for an election, and for managers that answered before in this run.
+        Waits for a leader election to finish, and for managers that responded earlier in this run
+        to come back.
         """
         if self._absence is not None and waiting.get_time() < self._absent_until:
             # A copy, since each raise adds to the traceback of an exception.
@@ -214,12 +215,12 @@ class SwarmClient:
             while True:
                 if manager := await self._inspect_managers(states):
                     return manager
-                # Hosts that have left the swarm answer and say so; those that do not
-                # answer may come back.
+                # Hosts that have left the swarm respond and report that. Unreachable hosts may
+                # still come back.
                 all_silent = all(state == UNREACHABLE for state in states.values())
                 are_away = self.has_answered and all_silent
                 may_return = are_away and waiting.get_time() - start < _RETURN_SECONDS
-                # During a refresh, the swarm's resources tell which other managers it had.
+                # During a refresh, other resources may add former managers while this search runs.
                 unasked = any(host not in states for host in self.known_managers)
                 if not (self._leaderless or may_return or unasked):
                     break
@@ -243,9 +244,9 @@ class SwarmClient:
         raise self._absence
 
     async def _inspect_managers(self, states: dict[str, str]) -> str:
-        """Return the first known manager of the swarm that answers, or nothing.
+        """Return the first known host that responds as a manager of this swarm, or "".
 
-        Add the others to `states`.
+        The state of each inspected host is recorded in `states`.
         """
 
         async def try_inspect(host: str) -> tuple[str, EngineInfo | None]:
@@ -260,8 +261,8 @@ class SwarmClient:
             asyncio.ensure_future(try_inspect(host)) for host in self.known_managers
         ]
         try:
-            # Do not wait for the others: a host that is gone costs the whole timeout of
-            # a connection.
+            # Use the first manager that responds, because waiting for a dead host takes the full
+            # connection timeout.
             for inspection in asyncio.as_completed(inspections):
                 host, engine = await inspection
                 states[host] = engine.summary if engine else UNREACHABLE
@@ -278,9 +279,9 @@ class SwarmClient:
             await asyncio.gather(*inspections, return_exceptions=True)
 
     async def exists(self) -> bool:
-        """True if a manager answers.
+        """Return whether the swarm exists, judged by whether a manager responds.
 
-        Raises `QuorumLost`, since a swarm without a leader still exists.
+        Raises `QuorumLost` if there is no leader, because such a swarm still exists.
         """
         try:
             await self.manager()
@@ -289,9 +290,10 @@ class SwarmClient:
         return True
 
     async def await_return(self, progress: Callable[[str], None]) -> bool:
-        """Wait, once in a run, for the managers that may still be in the swarm.
+        """Wait for managers that may still be in the swarm, and return whether any responds.
 
-        Returns whether one answers. Raises `QuorumLost` if one answers but has no leader.
+        All calls in a run share one deadline. Raises `QuorumLost` if a manager responds but has no
+        leader.
         """
         if not self._return_deadline:
             self._return_deadline = waiting.get_time() + _RETURN_SECONDS
@@ -311,9 +313,9 @@ class SwarmClient:
         return False
 
     async def read_shared(self, path: str, seconds: float) -> list[ApiObject]:
-        """Return the objects of a path as they were less than `seconds` ago.
+        """List the objects at an API path, reusing a result that is less than `seconds` old.
 
-        Many resources need them at once, so they share one request.
+        Many resources need the same listing at the same time, so they share one request.
         """
         now = waiting.get_time()
         since, listing = self._listings.get(path, (-math.inf, None))
@@ -325,7 +327,7 @@ class SwarmClient:
         if listing is None or failed or now - since >= seconds:
             listing = asyncio.ensure_future(self.request("GET", path))
             self._listings[path] = now, listing
-        # Shielded, since a caller that gives up must not cancel it for the others.
+        # Shield the shared request, so that one cancelled caller does not cancel it for all.
         return await asyncio.shield(listing) or []
 
     async def poll(
@@ -333,7 +335,7 @@ class SwarmClient:
         read: Callable[["SwarmClient", Sequence[str]], Awaitable[_T]],
         key: str,
     ) -> _T:
-        """Call `read` soon, once with the keys of all who poll with it until then."""
+        """Batch `key` with other callers' keys into one call to `read`, and return its result."""
         if read not in self._rounds:
             self._rounds[read] = rounds.Rounds(functools.partial(read, self))
         answer: _T = await self._rounds[read].join(key)
@@ -366,10 +368,10 @@ class SwarmClient:
         query: Mapping[str, str] | None = None,
         registry_auth: Mapping[str, str] | None = None,
     ) -> None:
-        """Read a versioned object, alter its spec and write it back.
+        """Read a versioned Swarm object, modify its spec with `alter`, and write it back.
 
-        If another writer was faster, try again. So `alter` may run several times, each
-        time on the present spec.
+        Version conflicts are retried, so `alter` may run several times, each time on the current
+        spec.
         """
         what = f"an update of {path} without a conflict"
         waiter = waiting.Waiter(what, _ELECTION_SECONDS)
@@ -394,12 +396,12 @@ class SwarmClient:
 
 
 class SwarmClientSource:
-    """Holds the client for the resource types, which exist before the configuration."""
+    """Holds the swarm client for resource types, which exist before the provider is configured."""
 
     def __init__(self) -> None:
         self._client: SwarmClient | None = None
         self.planned: set[str] = set()
-        """What a preview has seen this run create: `net:x`, `config:x`, `secret:x`."""
+        """The objects that this preview plans to create, as `net:x`, `config:x` or `secret:x`."""
         self.replaced_networks: dict[str, str | None] = {}
         """The networks that this run replaces, by id, with their applications.
 
@@ -411,13 +413,13 @@ class SwarmClientSource:
         self._client = client
 
     def find(self) -> SwarmClient | None:
-        """Return the client, or None in a preview that lacks the hosts' addresses."""
+        """Return the client, or None in a preview where the hosts' IP addresses are unknown."""
         return self._client
 
     async def try_read(self, read: Callable[[SwarmClient], Awaitable[_T]]) -> _T | None:
-        """Read from the swarm in a preview.
+        """Call `read` with the swarm client during a preview, and return its result.
 
-        Return None if it is unknown, does not exist or does not answer soon.
+        Return None if the swarm is not yet known, does not exist or does not respond in time.
         """
         if self._client is None:
             return None
@@ -448,7 +450,7 @@ class SwarmClientSource:
 
 
 async def ignore_missing(request: Awaitable[_T]) -> _T | None:
-    """Return the answer to a request, or None if the object does not exist."""
+    """Await a Docker request and return its result, or None if the object does not exist."""
     try:
         return await request
     except EngineError as error:

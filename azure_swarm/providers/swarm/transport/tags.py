@@ -1,6 +1,6 @@
-"""Asks registries from this machine which digest a tag means.
+"""Resolves image tags to digests by querying registries directly from this machine.
 
-That is a HEAD request, which no registry counts as a pull (docs/adr/services.md).
+The lookup is a HEAD request, which registries do not count as a pull (docs/adr/services.md).
 """
 
 import asyncio
@@ -13,22 +13,22 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import image_registry
 
 ONLY_MANAGERS = "AZURE_SWARM_ONLY_MANAGERS_RESOLVE"
-"""If this variable is set, this machine asks no registry about the tag of a service."""
+"""If this environment variable is set, only managers resolve the image tags of services."""
 _SECONDS = 3.0
-# When the thread of a request that nobody waits for gives up.
+# The socket timeout, which ends a request's thread after its caller has stopped waiting.
 _LINGER = _SECONDS + 1
-# On a host, these addresses are not what they are on this machine.
+# A loopback address refers to a different server on a host than on this machine.
 _LOOPBACK = ("localhost", "127.", "[::1]")
 
 
 class Tags:
-    """The tags of one run, which no longer asks a registry that gave no answer."""
+    """Resolves image tags during one run, skipping registries that have already timed out."""
 
     def __init__(self) -> None:
         self._silent: set[str] = set()
 
     async def find_digest(self, image: str, login: Mapping[str, str] | None) -> str:
-        """Return the digest of an image's tag; empty if this machine cannot learn it."""
+        """Return the digest of an image's tag, or "" if this machine cannot resolve the tag."""
         server, name, tag = names.split_reference(image)
         if os.environ.get(ONLY_MANAGERS) or server.startswith(_LOOPBACK):
             return ""
@@ -39,7 +39,8 @@ class Tags:
             repository = image_registry.Repository(server, name, login, seconds=_LINGER)
             return repository.find_digest(tag)
 
-        # In the loop's few threads, the time would pass while other requests run.
+        # Use a dedicated thread. In the event loop's small thread pool, the request could time out
+        # while queued.
         thread = futures.ThreadPoolExecutor(1)
         try:
             async with asyncio.timeout(_SECONDS):
@@ -48,7 +49,8 @@ class Tags:
             self._silent.add(server)
             return ""
         except (kit.ResourceError, LookupError, ValueError):
-            # Also if the login has no password, or a proxy answers with its own page.
+            # This also covers credentials without a password, and a proxy that responds with its
+            # own page.
             return ""
         finally:
             thread.shutdown(wait=False)

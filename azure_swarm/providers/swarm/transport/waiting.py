@@ -15,13 +15,13 @@ _GROWTH = 1.25
 
 
 class DeadlineReached(kit.ResourceError):
-    """A condition was not met; the text names it, the time allowed and the last state."""
+    """A wait timed out. The message names the condition, the timeout and the last state seen."""
 
 
 class Waiter:
-    """Paces a loop that looks for a condition, at growing intervals, and ends it in time.
+    """Paces a polling loop with increasing intervals and enforces its timeout.
 
-    `what` completes the sentence "Waited 60 s for ...".
+    `what` completes the error message "Waited 60 s for ...".
     """
 
     def __init__(self, what: str, seconds: float) -> None:
@@ -30,10 +30,13 @@ class Waiter:
         self._deadline = get_time() + seconds
         self._interval = FIRST_INTERVAL
         self.last_seen = "nothing"
-        """The last state that the loop found, for the text of the error."""
+        """The last state that the polling loop observed, for the timeout message."""
 
     async def pause(self, seen: str | None = None, *, most: float = math.inf) -> None:
-        """Sleep until the next look, or for `most` seconds. Raises `DeadlineReached`."""
+        """Sleep until the next poll, but no longer than `most` seconds.
+
+        Raises `DeadlineReached` if the deadline has passed.
+        """
         if seen is not None:
             self.last_seen = seen
         remaining = self._deadline - get_time()
