@@ -1,6 +1,6 @@
-"""What the commands do with a stack. Each command is a file in `cli/commands`.
+"""The stack operations behind the commands in `cli/commands`.
 
-Open stacks.py first: every command gets a `Stack`.
+Start reading at stacks.py: commands work on a stack through its `Stack` class.
 """
 
 from collections.abc import Coroutine
@@ -16,7 +16,7 @@ class ToolError(Exception):
 
 
 class OptionError(ToolError):
-    """An option, such as HOST, has a wrong value."""
+    """A command-line option, such as `--host`, has an invalid value."""
 
     def __init__(self, name: str, expected: str, value: str) -> None:
         option = hints.current().option(name)
@@ -24,8 +24,8 @@ class OptionError(ToolError):
 
 
 def run(coroutine: Coroutine[Any, Any, _T]) -> _T:
-    """Run a coroutine to its end."""
-    # Imported here because the help would wait for it.
+    """Run a coroutine in a new event loop and return its result."""
+    # Imported lazily to keep `--help` fast.
     import asyncio
 
     # asyncio.run would remove the thread's event loop, and loading the program's

@@ -1,4 +1,4 @@
-"""Where a stack runs: on Azure, or in the sandbox that stands in for it."""
+"""The clouds that a stack can run on: Azure, or the sandbox that emulates it locally."""
 
 import asyncio
 import contextlib
@@ -37,35 +37,41 @@ _STOPPED = (
     "PowerState/deallocating",
     "PowerState/deallocated",
 )
-# A line of az's log begins with its level, and perhaps with the id of a machine.
+# A log line from `az` starts with its level, sometimes followed by a VM's ID.
 _LOG_PREFIX = re.compile(r"^(ERROR|WARNING): (/subscriptions/\S+: )?", re.MULTILINE)
 _PARTIAL = "Encountered more than one exception."
 
 
 class Cloud(Protocol):
-    """What the commands need from a cloud."""
+    """The interface through which commands use either Azure or the sandbox."""
 
     name: str
     is_real: bool
-    """False if nothing there is worth protecting, so that nobody is asked."""
+    """True for Azure; False for the sandbox, which is disposable and skips confirmations."""
 
     def make_environment(self, variables: Mapping[str, str]) -> dict[str, str]:
-        """Return the variables for working there. All other methods need them set."""
+        """Return the environment variables for working on this cloud.
+
+        They must be set before any other method is called.
+        """
 
     def require_backend(self) -> None:
         """Raise a `ToolError` if Pulumi's backend belongs to the other cloud."""
 
     def confirm(self, question: str) -> bool:
-        """Return whether a command may go on. Raise a `ToolError` if nobody can say."""
+        """Return whether the user confirms an action.
+
+        Raise a `ToolError` if confirmation is required but the user cannot be prompted.
+        """
 
     async def list_stopped(self, ids: Sequence[str]) -> list[str]:
-        """List which machines are stopped, by their Azure ids. Raise a `ToolError`."""
+        """Return the Azure IDs of the given VMs that are stopped, or raise a `ToolError`."""
 
     async def start(self, ids: Sequence[str]) -> None:
-        """Start machines, all at once. Raise a `ToolError`."""
+        """Start VMs in parallel, raising a `ToolError` on failure."""
 
     async def stop(self, ids: Sequence[str]) -> None:
-        """Shut machines down, all at once. Raise a `ToolError`."""
+        """Shut down VMs in parallel, raising a `ToolError` on failure."""
 
     def open_manager(self) -> contextlib.AbstractAsyncContextManager[ResourceManager]:
         """Yield a client that sends requests to Azure Resource Manager."""
@@ -74,14 +80,17 @@ class Cloud(Protocol):
         """Return the subscription that a stack is deployed to."""
 
     def find_settings_file(self, stack: str) -> pathlib.Path:
-        """Return the file of settings that Pulumi reads."""
+        """Return the path of the stack settings file that Pulumi reads on this cloud."""
 
     def find_site_roots(self) -> pathlib.Path | None:
-        """Return the file that verifies sites; None if public authorities do."""
+        """Return the CA bundle that verifies the sites' certificates, or None for public CAs."""
 
 
 class Azure:
-    """Azure, with the user's login. Any backend but the sandbox's counts as its own."""
+    """The real Azure cloud, accessed with the user's login.
+
+    Every Pulumi state backend except the sandbox's is treated as belonging to Azure.
+    """
 
     name = "azure"
     is_real = True
@@ -103,7 +112,7 @@ class Azure:
         return messages.confirm(question)
 
     async def list_stopped(self, ids: Sequence[str]) -> list[str]:
-        """List which machines are stopped, asking once for the whole subscription."""
+        """Return the IDs of the given VMs that are stopped, using one subscription-wide query."""
         # https://learn.microsoft.com/rest/api/compute/virtual-machines/list-all
         subscription = "/".join(ids[0].split("/")[:3])
         machine = catalogue.TYPES[catalogue.MACHINE]
@@ -118,7 +127,7 @@ class Azure:
                 view = item["properties"].get("instanceView") or {}
                 statuses = view.get("statuses") or ()
                 if any(status.get("code") in _STOPPED for status in statuses):
-                    # Azure may return an id in another case than it was given.
+                    # Azure does not always preserve the letter case of IDs.
                     stopped.add(item["id"].lower())
             url = page.get("nextLink") or ""
         return [machine_id for machine_id in ids if machine_id.lower() in stopped]
@@ -127,7 +136,7 @@ class Azure:
         await self._change("start", ids)
 
     async def stop(self, ids: Sequence[str]) -> None:
-        # Azure bills a machine that is only shut down.
+        # Azure keeps billing a VM that is shut down but not deallocated.
         await self._change("deallocate", ids)
 
     async def _change(self, verb: str, ids: Sequence[str]) -> None:
@@ -152,7 +161,7 @@ class Azure:
 
 
 async def _run_az(*arguments: str) -> tuple[bytes, str]:
-    """Run Azure's CLI, and return its output and warnings. Raise a `ToolError`."""
+    """Run the Azure CLI and return its output and warnings, or raise a `ToolError`."""
     pipe = asyncio.subprocess.PIPE
     try:
         process = await asyncio.create_subprocess_exec(
@@ -179,7 +188,7 @@ async def _run_az(*arguments: str) -> tuple[bytes, str]:
 
 
 class Sandbox:
-    """The sandbox of a project. Its machines are containers on this computer."""
+    """A project's local Azure emulator, in which VMs run as containers."""
 
     name = "sandbox"
     is_real = False
@@ -189,16 +198,19 @@ class Sandbox:
 
     @property
     def home(self) -> home.Home:
-        """Where the sandbox lives."""
+        """The location of this sandbox's files and Docker engine."""
         return home.find_home(os.environ, self._project.folder)
 
     def has_stack(self, name: str) -> bool:
-        """True if somebody has worked on a stack here."""
+        """Return whether the named stack has been used in this sandbox."""
         variables = environment.locate(os.environ, self._project.folder)
         return home.find_home(variables, self._project.folder).has_stack(name)
 
     def find_private_settings(self, stack: str) -> pathlib.Path:
-        """Return the file with the sandbox's own secrets and digests, if it has any."""
+        """Return the path of the file for a stack's sandbox-only secrets and image digests.
+
+        The file may not exist.
+        """
         folder = environment.locate(os.environ, self._project.folder)["SANDBOX_HOME"]
         name = self._project.find_settings_file(stack).name
         return pathlib.Path(folder, private_settings.FOLDER, name)
@@ -237,7 +249,7 @@ class Sandbox:
         await self._make_driver().stop_machines(ids)
 
     def _make_driver(self) -> "docker_driver.DockerDriver":
-        # Imported here because every `up` would wait for it.
+        # Imported lazily to avoid slowing down every `up`.
         from azure_swarm.sandbox import docker_driver
 
         resources = store.Store(self.home.folder / "resources.json")
@@ -250,7 +262,12 @@ class Sandbox:
         return home.SUBSCRIPTION
 
     def find_settings_file(self, stack: str) -> pathlib.Path:
-        """Prefer the sandbox's own copy, which has its secrets and image digests."""
+        """Return the path of the sandbox's copy of the stack settings file.
+
+        The copy includes the sandbox's own secrets and image digests. Return the path
+        in the project instead if the sandbox environment is not active or the file is
+        missing.
+        """
         file = self._project.find_settings_file(stack)
         is_entered = os.environ.get("SANDBOX_PROJECT") == str(self._project.folder)
         if not (is_entered and self.home.is_backend(os.environ) and file.exists()):
@@ -262,7 +279,7 @@ class Sandbox:
 
 
 class _SandboxManager(ResourceManager):
-    """Hands requests to the sandbox without a connection or a login."""
+    """A Resource Manager client that calls the sandbox in-process, without a login."""
 
     def __init__(self, place: home.Home) -> None:
         self._home = place
@@ -273,11 +290,12 @@ class _SandboxManager(ResourceManager):
         url: str,
         body: kit.Plain | None = None,
     ) -> tuple[int, Any, kit.Plain]:
-        # Imported here because every command would wait for it.
+        # Imported lazily to avoid slowing down every command.
         from azure_swarm.sandbox import docker_driver, driver, endpoint, types
 
-        # Anew for each request: a driver skips what it has applied before, but Pulumi's
-        # may have changed that since.
+        # Create a new driver for each request. A driver skips changes that it has
+        # already applied, but the driver used by Pulumi may have overwritten them
+        # since.
         records = store.Store(self._home.folder / "resources.json")
         chosen: driver.Driver = docker_driver.DockerDriver(self._home, records)
         if os.environ.get("SANDBOX_RECORD_ONLY") == "1":
@@ -292,7 +310,11 @@ class _SandboxManager(ResourceManager):
 
 
 def choose(name: str, project: projects.Project, stack: str) -> Cloud:
-    """Return the cloud of a name; for none, the sandbox. Raise a `ToolError`."""
+    """Return the cloud with the given name, defaulting to the sandbox.
+
+    Raise a `ToolError` if the name is unknown, or if it is omitted for a custom Pulumi
+    program whose stack is not in the sandbox yet.
+    """
     sandbox = Sandbox(project)
     option = hints.current().option("CLOUD")
     if name == Azure.name:
@@ -300,7 +322,7 @@ def choose(name: str, project: projects.Project, stack: str) -> Cloud:
     if name not in ("", Sandbox.name):
         raise operate.ToolError(f"{option} must be sandbox or azure; got '{name}'.")
 
-    # Such a program may work on existing hosts, for which the sandbox is no stand-in.
+    # A custom program may manage existing hosts, which the sandbox does not emulate.
     if (
         name
         or settings_files.runs_our_program(project.folder)

@@ -19,9 +19,10 @@ def list_resources(
     stack: str,
     settings: Sequence[str],
 ) -> Sequence[arm.Resource]:
-    """Run the program with changed settings, each of the form key=value.
+    """Run the Pulumi program against mocks and list the resources that it declares.
 
-    As in Pulumi's config, a value that is not text is JSON. Raise a `ToolError`.
+    `settings` are overrides of the form key=value. As in Pulumi's config, non-string
+    values are written as JSON. Raise a `ToolError` on failure.
     """
     changes = {}
     for setting in settings:
@@ -37,7 +38,8 @@ def list_resources(
     try:
         return dry_run(project, stack, changes).resources
     except pulumi.RunError as error:
-        # The program blames the stack's file, even for a setting from the command line.
+        # The program's error names the stack file even if the setting came from the
+        # command line.
         sentence = str(error)
         for key in changes:
             in_file = re.escape(f"Pulumi.{stack}.yaml: {project.name}:{key}")
@@ -50,7 +52,11 @@ def dry_run(
     stack: str,
     changes: Mapping[str, Any] | None = None,
 ) -> testing.Deployment:
-    """Run the program of a stack. Raise a `ToolError`, or the program's own error."""
+    """Run a stack's Pulumi program against mocks, without deploying anything.
+
+    Raise a `ToolError` if it cannot be run this way. The program's own errors
+    propagate.
+    """
     stacks = project.list_stacks()
     if stacks and stack not in stacks:
         expected = f"one of {', '.join(stacks)}, which have a Pulumi.<stack>.yaml"
@@ -59,7 +65,8 @@ def dry_run(
     if (project.folder / "__main__.py").exists():
         config = testing.make_config(_read_settings(project, stack), changes)
         deployed = testing.deploy(project.folder, stack=stack, settings=config)
-        # Only Pulumi can look into the components of the package for other languages.
+        # Components from the multi-language package only reveal their child resources
+        # when Pulumi itself runs them.
         tokens = {resource.token for resource in deployed.resources}
         if not any(token.startswith("azure-swarm:index:") for token in tokens):
             return deployed
@@ -88,7 +95,7 @@ def load_settings(
     stack: str,
     changes: Mapping[str, Any] | None = None,
 ) -> settings.Settings:
-    """Read the settings of a stack. Raise a `ToolError` or a `SettingError`."""
+    """Load and validate a stack's settings, or raise a `ToolError` or `SettingError`."""
     loaded: list[settings.Settings] = []
     config = testing.make_config(
         settings_files.read_all(stack, project.folder), changes

@@ -1,4 +1,4 @@
-"""What people read: tables, counted nouns, findings and questions."""
+"""Helpers for user-facing output: tables, plurals, problem reports and confirmations."""
 
 import dataclasses
 import os
@@ -23,9 +23,9 @@ class Finding:
 def confirm(question: str) -> bool:
     """Ask a question and return whether the answer is yes.
 
-    Raise a `ToolError` if nobody can answer.
+    Raise a `ToolError` if there is no input to read the answer from.
     """
-    # Pulumi's own variable for runs without a terminal.
+    # Pulumi's own environment variable for non-interactive runs.
     if os.environ.get("PULUMI_SKIP_CONFIRMATIONS") in ("true", "1"):
         return True
     try:

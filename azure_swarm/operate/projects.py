@@ -25,7 +25,10 @@ class Project:
 
     @functools.cached_property
     def description(self) -> dict[str, Any]:
-        """What Pulumi.yaml says. Raise a `ToolError` if it names no project."""
+        """The parsed contents of Pulumi.yaml.
+
+        Raise a `ToolError` if the file is not valid YAML or has no project name.
+        """
         file = self.folder / FILE
         try:
             found = yaml.load(file.read_bytes(), _LOADER)
@@ -42,19 +45,20 @@ class Project:
         return str(self.description["name"])
 
     def find_settings_file(self, stack: str) -> pathlib.Path:
-        """Return where a stack's settings are, if it has a file."""
+        """Return the path of a stack's settings file, whether or not it exists."""
         return self.folder / f"Pulumi.{stack}.yaml"
 
     def list_stacks(self) -> list[str]:
-        """List the stacks that have a file of settings."""
+        """List the stacks that have a Pulumi.<stack>.yaml settings file."""
         files = self.folder.glob("Pulumi.*.yaml")
         return sorted(file.stem.removeprefix("Pulumi.") for file in files)
 
 
 def find(start: pathlib.Path) -> Project:
-    """Return the nearest project in or above a folder, or in `deploy` of one of those.
+    """Find the nearest Pulumi project, searching upwards from the `start` folder.
 
-    Raise a `ToolError`.
+    Each folder's `deploy` subfolder is checked too. Raise a `ToolError` if no project
+    is found.
     """
     for folder in (start, *start.parents):
         for place in (folder, folder / FOLDER):

@@ -1,8 +1,9 @@
-"""Reads the settings files.
+"""Reads and validates a project's settings files.
 
-Pulumi.<stack>.yaml overrides Pulumi.yaml, and that our defaults. A project runs our
-program if its Pulumi.yaml declares `applications`, and only then are its files checked:
-Pulumi silently ignores sections and namespaces that it does not know.
+Pulumi.<stack>.yaml overrides Pulumi.yaml, which overrides azure-swarm's defaults.
+Validation is needed because Pulumi silently ignores unknown sections and namespaces. It
+only applies to projects that run azure-swarm's standard program, which are recognized
+by the `applications` setting in their Pulumi.yaml.
 """
 
 import dataclasses
@@ -33,9 +34,9 @@ _SECTIONS = (
     "environment",
     "secretsprovider",
 )
-# The settings whose values must be encrypted, with the words for a value and its key.
+# Settings that must be encrypted, with the terms that errors use for a value and its key.
 _ENCRYPTED = {"registryAccounts": ("account", "SERVER"), "secrets": ("value", "NAME")}
-# What Pulumi accepts for these types, and what to say about anything else.
+# For each type: the pattern that Pulumi accepts, and its description in error messages.
 _SCALARS = {
     int: (re.compile(r"[+-]?\d+(\.0)?"), "a whole number"),
     bool: (re.compile(r"true|false"), "true or false"),
@@ -47,37 +48,40 @@ _TYPES = {
     float: "a number",
     bool: "a boolean",
 }
-# The sandbox's operator has an address that no one has on Azure
+# In the sandbox, the operator connects from an IP address that is never used on Azure
 # (docs/adr/sandbox.md).
 _SANDBOX_OPERATOR = ipaddress.IPv4Address(home.CLIENT_ADDRESS)
 _SANDBOX_NETWORK = "203.0.113.0/24"
 
 
 def find_prices(folder: pathlib.Path | None = None) -> pathlib.Path:
-    """Return the project's own file of prices, or else the package's."""
+    """Return the path of the project's prices.yaml, falling back to the bundled price list."""
     own = [folder / "prices.yaml", folder / "docs/prices.yaml"] if folder else []
     return next(filter(pathlib.Path.exists, own), _PACKAGE / "arm/prices.yaml")
 
 
 def read_prices(folder: pathlib.Path | None = None) -> dict[str, Any]:
-    """Read the prices. A section in the project's file replaces the package's."""
+    """Read the bundled price list, overriding any section that the project's own list defines."""
     ours = _read_map(find_prices(), "prices", pulumi_files.read)
     return ours | _read_map(find_prices(folder), "prices", pulumi_files.read)
 
 
 def runs_our_program(folder: pathlib.Path) -> bool:
-    """Return whether a project's program is `stacks.main`, and so has our settings."""
+    """Return whether a project uses azure-swarm's standard program and its settings.
+
+    The standard program is `stacks.main`.
+    """
     return "applications" in _read_declared(folder)
 
 
 def read(
     stack: str, folder: pathlib.Path, file: pathlib.Path | None = None
 ) -> dict[str, Any]:
-    """Return the settings of a stack. Raise a `ToolError`.
+    """Return a stack's settings, raising a `ToolError` if they are unreadable or invalid.
 
-    They come from the stack's file, from an environment of Pulumi ESC that the file
-    names, or from Pulumi Cloud. The project's own keys lose their namespace. `file`
-    replaces the stack's file, as the sandbox's copy does.
+    They come from the stack's file, from a Pulumi ESC environment that the file names,
+    or from Pulumi Cloud. The project's namespace is stripped from the keys. If `file`
+    is given, such as the sandbox's copy, it is read instead of the stack's file.
     """
     project = projects.Project(folder)
     file = file or project.find_settings_file(stack)
@@ -110,9 +114,10 @@ def read(
 def read_all(
     stack: str, folder: pathlib.Path, file: pathlib.Path | None = None
 ) -> dict[str, Any]:
-    """Return a stack's settings with the defaults; for another program, only ours.
+    """Return a stack's settings merged over the defaults.
 
-    Raise a `ToolError`.
+    For a project with a custom program, return only azure-swarm's defaults. Raise a
+    `ToolError` if the settings are unreadable or invalid.
     """
     settings = _read_defaults()
     if runs_our_program(folder):
@@ -124,7 +129,7 @@ def read_all(
 def replace(
     file: pathlib.Path, settings: Mapping[str, Any], folder: pathlib.Path
 ) -> str:
-    """Return a stack's file with other values for some of the project's settings."""
+    """Return the contents of a stack settings file with the given settings overridden."""
     name = projects.Project(folder).name
     sections, config = _read_config(file)
     others = {
@@ -139,7 +144,7 @@ def replace(
 
 
 def parse(setting: Any) -> Any:
-    """Return a list or a map, which a setting may also have as JSON text."""
+    """Return the value of a list or map setting, decoding it if it is a JSON string."""
     return json.loads(setting) if isinstance(setting, str) else setting
 
 
@@ -150,7 +155,7 @@ def _is_encrypted(value: Any) -> bool:
 
 
 def list_applications(stack: str, folder: pathlib.Path) -> dict[str, str]:
-    """Return a stack's compose files by application; none if settings are broken."""
+    """Return a stack's compose files by application, or an empty dict for invalid settings."""
     try:
         entries = parse(read_all(stack, folder).get("applications", []))
         return dict(entry.split("=", 1) for entry in entries)
@@ -159,7 +164,7 @@ def list_applications(stack: str, folder: pathlib.Path) -> dict[str, str]:
 
 
 def find_subscription(stack: str, folder: pathlib.Path) -> str | None:
-    """Return the subscription that azure-native would use for an empty stack."""
+    """Return the Azure subscription that azure-native would deploy a new stack to."""
     settings = _read_declared(folder) | read(stack, folder)
     if configured := settings.get("azure-native:subscriptionId"):
         return str(configured)
@@ -180,7 +185,10 @@ def find_subscription(stack: str, folder: pathlib.Path) -> str | None:
 
 
 def require_declared(where: str, keys: Iterable[str], folder: pathlib.Path) -> None:
-    """Raise a `ToolError`, beginning with `where`, for a key that our program lacks."""
+    """Raise a `ToolError` for a key that is neither a built-in setting nor in Pulumi.yaml.
+
+    The message starts with `where`. Projects with a custom program are not checked.
+    """
     if not runs_our_program(folder):
         return
     declared = _read_defaults() | _read_declared(folder)
@@ -198,7 +206,7 @@ def _require_names(
     keys: Iterable[str],
     project: projects.Project,
 ) -> None:
-    """Refuse misspelt sections, namespaces and keys."""
+    """Raise a `ToolError` for misspelt sections, namespaces or keys in a settings file."""
     for section in sections:
         if section not in _SECTIONS:
             hint = _suggest(_guess(section, _SECTIONS))
@@ -212,7 +220,7 @@ def _require_names(
         # Refuse only near misses: other namespaces may be providers, such as azuread.
         guess = _guess(namespace, namespaces, 0.8)
         if namespace == "azure-swarm":
-            # The key is copied from our documents, or from a fork.
+            # The key was copied from azure-swarm's documentation, or from a fork.
             guess = project.name
         if guess and guess != namespace:
             raise operate.ToolError(
@@ -229,7 +237,11 @@ def _require_values(
     settings: Mapping[str, Any],
     project: projects.Project,
 ) -> None:
-    """Refuse the values that the program does not get as they are written."""
+    """Raise a `ToolError` for setting values that are invalid as written in the file.
+
+    These are values of the wrong type, values that Pulumi would alter before the
+    program sees them, and unencrypted secrets.
+    """
     where = f"Pulumi.{stack}.yaml: {project.name}:"
     # With a schema, Pulumi refuses these too, but does not show the value.
     for key, default in _read_defaults().items():
@@ -242,7 +254,7 @@ def _require_values(
         if not pattern.fullmatch(text):
             raise operate.ToolError(f"{where}{key} must be {kind}; got {text!r}.")
 
-    # The program would get 3.0 as 3.
+    # Pulumi would pass 3.0 to the program as 3.
     variables = pulumi_files.decrypt(settings.get("variables"))
     for name, value in variables.items() if isinstance(variables, dict) else ():
         if expected := validators.variable_value(value):
@@ -266,7 +278,7 @@ def _require_values(
 
 
 def require_operator(stack: str, folder: pathlib.Path) -> None:
-    """Raise a `ToolError` for operatorNetworks that lock the sandbox's operator out."""
+    """Raise a `ToolError` if `operatorNetworks` excludes the user's IP address in the sandbox."""
     if not runs_our_program(folder):
         return
     settings = read_all(stack, folder)
@@ -274,7 +286,7 @@ def require_operator(stack: str, folder: pathlib.Path) -> None:
         networks = [str(entry) for entry in parse(settings["operatorNetworks"])]
         parsed = [ipaddress.IPv4Network(network) for network in networks]
     except (TypeError, ValueError):
-        # The program refuses these itself.
+        # The program reports malformed networks itself.
         return
 
     # Private hosts are reached from inside their network, which always has access.
@@ -289,7 +301,10 @@ def require_operator(stack: str, folder: pathlib.Path) -> None:
 
 
 def _read_defaults() -> dict[str, Any]:
-    """Return our defaults from a generated file: the program takes seconds to import."""
+    """Read the default settings from a generated file.
+
+    This avoids importing the Pulumi program, which takes seconds.
+    """
     return dict(json.loads((_PACKAGE / "stacks/defaults.json").read_bytes()))
 
 
@@ -303,7 +318,7 @@ def _read_config(
     file: pathlib.Path,
     reader: _Reader = pulumi_files.read,
 ) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Return the sections of a file, and the settings in its section config."""
+    """Return a Pulumi file's top-level sections, and the settings in its `config` section."""
     sections = _read_map(file, "the section config", reader)
     config = sections.get("config")
     return sections, _require_map(file.name, "config", "a map of settings", config)
@@ -323,11 +338,11 @@ def _read_map(file: pathlib.Path, content: str, reader: _Reader) -> dict[str, An
 
 
 def _open_without_file(stack: str, project: projects.Project) -> dict[str, Any]:
-    """Return the settings that Pulumi Cloud has for a stack."""
+    """Fetch the settings from Pulumi Cloud for a stack that has no settings file."""
     expected = f"Pulumi.{stack}.yaml: the file must exist, unless Pulumi Cloud has the settings"
     config = _open(stack, project.folder, expected)
-    # For a stack without settings, Pulumi answers with the defaults of Pulumi.yaml.
-    # Those would describe another environment.
+    # For a stack without settings, Pulumi returns the defaults from Pulumi.yaml. Reject
+    # them, because they would describe a different environment.
     declared = _read_declared(project.folder)
     for key, value in config.items():
         default = declared.get(key.removeprefix(f"{project.name}:"))
@@ -338,9 +353,9 @@ def _open_without_file(stack: str, project: projects.Project) -> dict[str, Any]:
 
 
 def _open(stack: str, folder: pathlib.Path, expected: str) -> dict[str, Any]:
-    """Return all settings of a stack as Pulumi reads them.
+    """Return all of a stack's settings as resolved by `pulumi config --open`.
 
-    `expected` begins the sentence of the `ToolError`.
+    On failure, raise a `ToolError` whose message starts with `expected`.
     """
     options = ["--open", "--json", "--non-interactive", "--stack", stack]
     command = ["pulumi", "config", *options]

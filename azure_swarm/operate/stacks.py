@@ -17,7 +17,7 @@ _SSH = "azure_swarm.providers.swarm.transport.ssh_hosts"
 
 
 def connect_over_ssh(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -> Any:
-    """Run `work` on the hosts, close every connection, and return its result."""
+    """Call `work` with SSH access to the hosts, close all connections, and return its result."""
     # Imported here so that `up` and `url`, which never connect, start sooner.
     from azure_swarm.providers.swarm.transport import ssh_hosts
 
@@ -32,10 +32,11 @@ def connect_over_ssh(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -
 
 
 class Stack:
-    """A stack of a project on a cloud, and the cluster that is meant if it has several.
+    """A Pulumi stack on Azure or in the sandbox, optionally narrowed to one cluster.
 
-    It reads the state once, and again after it has let Pulumi change something. Its
-    views, `public` and those of `list_clusters`, share what it has read.
+    The Pulumi state is cached, and is read again after this object runs a Pulumi
+    command that can change it. The views returned by `public` and `list_clusters` share
+    the cache.
     """
 
     def __init__(
@@ -55,12 +56,12 @@ class Stack:
         self._pulumi = pulumi
         self._connect = connect
         self._shows_secrets = True
-        # The state with its secrets (True), and without them (False).
+        # Cached state exports, keyed by whether their secrets are decrypted.
         self._exports: dict[bool, Any] = {}
 
     @property
     def hints(self) -> hints.Hints:
-        """Writes commands for this stack."""
+        """A formatter for the command lines that messages suggest for this stack."""
         return dataclasses.replace(
             hints.current(),
             stack=self.name,
@@ -70,7 +71,10 @@ class Stack:
 
     @property
     def pulumi(self) -> pulumi_cli.Cli:
-        """Pulumi. Raise a `ToolError` if its backend belongs to another cloud."""
+        """The Pulumi CLI wrapper for this stack.
+
+        Raise a `ToolError` if Pulumi's state backend belongs to the other cloud.
+        """
         if self._pulumi is None:
             self.cloud.require_backend()
             return pulumi_cli.Cli(self.name, self.project.name)
@@ -78,13 +82,16 @@ class Stack:
 
     @property
     def settings(self) -> dict[str, Any]:
-        """The settings with their defaults. Raise a `ToolError`."""
+        """The stack's settings, including defaults; invalid settings raise a `ToolError`."""
         file = self.cloud.find_settings_file(self.name)
         return settings_files.read_all(self.name, self.project.folder, file)
 
     @property
     def defaults(self) -> defaults.Defaults:
-        """The behaviour that `defaultsVersion` selects. Raise a `ToolError`."""
+        """The default behaviour selected by the `defaultsVersion` setting.
+
+        Raise a `ToolError` if the settings are invalid.
+        """
         return defaults.Defaults(int(float(self.settings[defaults.SETTING])))
 
     def open_other(self, name: str) -> "Stack":
@@ -104,26 +111,27 @@ class Stack:
         return self.pulumi.run(*arguments)
 
     def run_with_report(self, *arguments: str) -> pulumi_cli.Report:
-        """Like `run`, but report what Pulumi did."""
+        """Run Pulumi on the user's terminal and return its exit code, errors and changes."""
         self._exports.clear()
         return self.pulumi.run_with_report(*arguments)
 
     def reload(self) -> Any:
-        """Read the whole state anew, and return it."""
+        """Discard the cached Pulumi state, read the full state again, and return it."""
         self._exports.clear()
         return self.whole_export
 
     def replace_state(self, before: Any, after: Any) -> None:
-        """Write a whole state, unless somebody else has written one.
+        """Replace the stack's full Pulumi state with `after`, if it still equals `before`.
 
-        Pulumi itself refuses while another run holds the lock.
+        Otherwise raise a `ToolError`. Pulumi itself rejects the write while another run
+        holds the stack's lock.
         """
         self.require_unchanged(before)
         self._exports.clear()
         self.pulumi.write(after, "stack", "import")
 
     def require_unchanged(self, before: Any) -> None:
-        """Raise a `ToolError` if the whole state is no longer this one."""
+        """Reload the Pulumi state and raise a `ToolError` if it differs from `before`."""
         if self.reload() != before:
             raise operate.ToolError(
                 f"Another run has just changed the state of stack {self.name}: "
@@ -132,23 +140,23 @@ class Stack:
 
     @property
     def has_read_state(self) -> bool:
-        """True if the state is at hand, with or without its secrets."""
+        """True if the Pulumi state is cached, with or without decrypted secrets."""
         return bool(self._exports)
 
     @property
     def has_read_secrets(self) -> bool:
-        """True if the state with the keys of hosts is at hand."""
+        """True if the Pulumi state is cached with decrypted secrets, including SSH keys."""
         return True in self._exports
 
     @property
     def public(self) -> "Stack":
-        """A view without secrets: it needs no passphrase, and may be printed."""
+        """A view of the stack without secrets, which needs no passphrase and is safe to print."""
         view = copy.copy(self)
         view._shows_secrets = False
         return view
 
     def list_clusters(self) -> list["Stack"]:
-        """List a view for each cluster; only one unless there are several."""
+        """Return one view of this stack per cluster, or a single view if it has at most one."""
         names = clusters.list_names(self._exports.get(False) or self.whole_export)
         views = []
         for name in names if len(names) > 1 else [""]:
@@ -158,15 +166,16 @@ class Stack:
         return views
 
     def list_chosen(self) -> list["Stack"]:
-        """List the cluster that the user has named, or else all."""
+        """Return a view of the cluster selected with `--cluster`, or of all clusters if unset."""
         return [self] if self.cluster else self.list_clusters()
 
     @property
     def whole_export(self) -> Any:
-        """The state of all clusters; None if there is no such stack."""
+        """The exported Pulumi state of all clusters, or None if the stack does not exist."""
         if self._shows_secrets not in self._exports:
             if self._shows_secrets:
-                # Most who read the keys connect, and Pulumi takes longer than this.
+                # Most callers that need secrets then use SSH, so import the SSH module
+                # while the slower Pulumi export runs.
                 threading.Thread(target=importlib.import_module, args=[_SSH]).start()
                 options = ("stack", "export", "--show-secrets")
                 self._exports[True] = self.pulumi.read(*options)
@@ -178,7 +187,10 @@ class Stack:
 
     @property
     def export(self) -> Any:
-        """The state of one cluster. Raise a `ToolError` if it is unclear which."""
+        """The exported Pulumi state, narrowed to the selected cluster.
+
+        Raise a `ToolError` if the selection is unknown or ambiguous.
+        """
         return clusters.select(self.whole_export, self.cluster)
 
     @property
@@ -188,12 +200,12 @@ class Stack:
 
     @property
     def swarm(self) -> state.DesiredSwarm:
-        """The nodes and services in the state."""
+        """The swarm's nodes and services as recorded in the Pulumi state."""
         return state.read_swarm(self.export)
 
     @property
     def lost_nodes(self) -> list[str]:
-        """The nodes that are in the outputs but not in the state."""
+        """The names of nodes that the stack outputs list but that have no resource in the state."""
         members = self.swarm.nodes
         names = [node["name"] for node in self.outputs.get("nodes") or []]
         return [name for name in names if name not in members]
@@ -205,8 +217,11 @@ class Stack:
 
     @property
     def access(self) -> ssh.SshAccess[str]:
-        """The way to the hosts. Raise a `ToolError` if the state has none."""
-        # The provider comes first, since a failed up leaves old outputs.
+        """The SSH connection settings for the hosts.
+
+        Raise a `ToolError` if they are missing from the Pulumi state.
+        """
+        # Prefer the provider's settings, because a failed `up` leaves stale outputs.
         if known := state.find_access(self.export):
             return known
         access = self.outputs.get("access")
@@ -223,12 +238,15 @@ class Stack:
         work: Callable[[Hosts], Awaitable[_T]],
         access: ssh.SshAccess[str] | None = None,
     ) -> _T:
-        """Run `work` on the hosts and return its result; by default with `self.access`."""
+        """Call `work` with SSH access to the hosts and return its result.
+
+        `access` defaults to the stack's own connection settings.
+        """
         result: _T = self._connect(access or self.access, work)
         return result
 
     def explain_absence(self) -> str:
-        """Explain why the state lacks what a command needs."""
+        """Return an error message, with next steps, for a stack that is not fully deployed."""
         commands = dataclasses.replace(self.hints, cluster="")
         up = f"'{commands.make('up')}'"
         if nodes := self.outputs.get("nodes"):
@@ -255,19 +273,22 @@ class Stack:
         )
 
     def require_outputs(self) -> dict[str, Any]:
-        """Return the outputs. Raise a `ToolError` if there are none."""
+        """Return the stack outputs, or raise a `ToolError` if there are none."""
         if not self.outputs:
             raise operate.ToolError(self.explain_absence())
         return self.outputs
 
     def require_swarm(self) -> state.DesiredSwarm:
-        """Return the swarm. Raise a `ToolError` if there is none."""
+        """Return the swarm recorded in the state, or raise a `ToolError` if none is deployed."""
         if not self.swarm.nodes or not self.outputs:
             raise operate.ToolError(self.explain_absence())
         return self.swarm
 
     def require_hosts(self) -> list[str]:
-        """List the hosts, also during the first `up`. Raise a `ToolError` if none."""
+        """List the host names, or raise a `ToolError` if no hosts are deployed.
+
+        This works even while the first `up` is still running.
+        """
         hosts = state.list_hosts(self.export)
         if not hosts or state.find_access(self.export) is None:
             raise operate.ToolError(self.explain_absence())

@@ -1,4 +1,4 @@
-"""Lines that people must see at once, also through a pipe."""
+"""Terminal helpers whose output is flushed immediately, even when it is piped."""
 
 import fcntl
 import json
@@ -12,7 +12,7 @@ def show(line: str) -> None:
 
 
 def log(sentence: str) -> None:
-    """Print progress or advice. It goes to stderr, apart from the result."""
+    """Print progress or advice to stderr, keeping it separate from the command's result."""
     print(sentence, file=sys.stderr, flush=True)
 
 
