@@ -1,5 +1,5 @@
-"""The ways from this machine to the hosts of a stack.
+"""Access from the local machine to a stack's hosts.
 
-Open openssh.py first: it runs and sets up the operator's own `ssh`. forwarding.py
-reaches a private registry.
+Start reading at openssh.py, which configures and runs the user's `ssh` client.
+forwarding.py forwards local ports to a private registry.
 """

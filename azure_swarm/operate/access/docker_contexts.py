@@ -1,4 +1,4 @@
-"""The contexts of the operator's own `docker`."""
+"""Manages Docker CLI contexts on the user's machine."""
 
 import os
 import shutil
@@ -8,19 +8,19 @@ from azure_swarm import operate
 
 
 def find_engine(context: str) -> str:
-    """Return where a context leads, or an empty string if there is none."""
+    """Return a Docker context's endpoint, or an empty string if the context does not exist."""
     if context not in _docker("ls", "--quiet").split():
         return ""
     return _docker("inspect", context, "--format", "{{.Endpoints.docker.Host}}").strip()
 
 
 def create(context: str, host: str) -> None:
-    """Create a context for the engine of a host that `ssh` knows."""
+    """Create a Docker context that connects to a host from the user's SSH config."""
     _docker("create", context, "--docker", f"host=ssh://{host}")
 
 
 def remove(context: str) -> None:
-    """Remove a context, even if somebody has selected it."""
+    """Remove a Docker context, even if it is the active context."""
     _docker("rm", "--force", context)
 
 
@@ -29,8 +29,8 @@ def _docker(*arguments: str) -> str:
     if shutil.which("docker") is None:
         raise operate.ToolError("The program docker is missing.")
 
-    # With these variables, docker would not notice that it removes the selected
-    # context, and would fail from then on.
+    # With these environment variables set, docker would not notice that it is removing
+    # the active context, and all later docker commands would fail.
     variables = dict(os.environ)
     variables.pop("DOCKER_HOST", None)
     variables.pop("DOCKER_CONTEXT", None)

@@ -1,6 +1,6 @@
-"""Reaches a registry that only its own host can reach.
+"""Forwards local ports to a registry that is only reachable from its own host.
 
-During an `up`, the stack's provider forwards the ports. Other commands do it here.
+During `up`, the swarm provider forwards these ports. Other commands use this module.
 """
 
 import asyncio
@@ -16,16 +16,16 @@ from azure_swarm.operate.stacks import Stack
 
 @contextlib.contextmanager
 def forward_ports(stack: Stack) -> Iterator[None]:
-    """Forward local addresses to the registry's host until the block ends.
+    """Forward local ports to the registry's host for the duration of the `with` block.
 
-    There is nothing to do for other registries.
+    Do nothing if the stack's registry does not need port forwarding.
     """
     targets = state.list_forwards(stack.export)
     if not targets or state.find_access(stack.export) is None:
         yield
         return
 
-    # Imported here because `up`, which does not need it, would wait for it.
+    # Imported lazily to avoid slowing down `up`, which does not need it.
     from azure_swarm.providers.swarm.transport import forwards
 
     listening: futures.Future[None] = futures.Future()

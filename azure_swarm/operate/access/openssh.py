@@ -1,7 +1,8 @@
-"""Runs and sets up the operator's own `ssh`.
+"""Configures and runs the user's OpenSSH client.
 
-Its configuration names the hosts of a stack, their certificate authority and the key:
-the person's own if `operators` lists it, and the shared one.
+The generated SSH config lists a stack's hosts, their certificate authority (CA) and the
+login keys: the user's personal key if the `operators` setting lists it, and the stack's
+shared key.
 """
 
 import contextlib
@@ -23,7 +24,7 @@ from azure_swarm.operate.stacks import Stack
 
 @dataclasses.dataclass(frozen=True)
 class Environment:
-    """The hosts of a cluster, and the way to them.
+    """A cluster's hosts and the SSH settings for connecting to them.
 
     The hosts' names end with `domain`, which is also the name of the docker context.
     """
@@ -32,18 +33,23 @@ class Environment:
     hosts: Sequence[str]
     access: ssh.SshAccess[str]
     own_key: pathlib.Path | str = ""
-    """This person's key among the operators': its file, or the public key if only the
-    agent has it.
+    """The user's personal SSH key, if the `operators` setting lists it.
+
+    This is the private key's path, or the public key if only the SSH agent holds the
+    key.
     """
 
     @property
     def aliases(self) -> list[str]:
-        """The names that outlive a replaced host, such as manager-0.azure-swarm-dev."""
+        """The SSH aliases that survive host replacement, such as manager-0.azure-swarm-dev."""
         names = {host_names.strip_generation(host) for host in self.hosts}
         return sorted(f"{name}.{self.domain}" for name in names)
 
     def write(self, folder: pathlib.Path) -> pathlib.Path:
-        """Write the configuration and the files that it names, for this user alone."""
+        """Write the SSH config, keys and known_hosts to a folder, and return the config's path.
+
+        Only the current user can read the files.
+        """
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)
 
         files = ssh.name_keys(self.access)
@@ -77,7 +83,10 @@ class Environment:
 
 
 def name_domain(stack: Stack) -> str:
-    """Return the domain of a cluster's hosts. It names the cluster if there are several."""
+    """Return the domain suffix of a cluster's SSH host names, `<project>-<stack>`.
+
+    The cluster's name is appended if the stack has several clusters.
+    """
     domain = f"{stack.project.name}-{stack.name}"
     if stack.cluster and len(stack.public.list_clusters()) > 1:
         return f"{domain}--{stack.cluster}"
@@ -85,16 +94,17 @@ def name_domain(stack: Stack) -> str:
 
 
 def read(stack: Stack) -> Environment:
-    """Return the environment of a cluster. Raise a `ToolError` if it has no hosts."""
+    """Return a cluster's hosts and SSH settings, or raise a `ToolError` if it has no hosts."""
     hosts = stack.require_hosts()
     own_key = _find_own_key(state.list_operator_keys(stack.export))
     return Environment(name_domain(stack), hosts, stack.access, own_key)
 
 
 def _find_own_key(listed: Collection[str]) -> pathlib.Path | str:
-    """Return one of these keys that this person has, as `Environment.own_key` takes it.
+    """Find one of the listed public keys in the user's ~/.ssh folder or SSH agent.
 
-    Only one is offered, since hosts allow three attempts.
+    Return the private key's path, the public key if only the agent holds the key, or an
+    empty string. Only one key is used because hosts allow three login attempts.
     """
     if not listed:
         return ""
@@ -124,7 +134,7 @@ def run(environment: Environment, host: str, command: str) -> int:
 
 
 def has_terminal() -> bool:
-    """True if a person types the input and reads the output."""
+    """Return whether both stdin and stdout are attached to a terminal."""
     return sys.stdin.isatty() and sys.stdout.isatty()
 
 
@@ -134,9 +144,9 @@ def read_lines(
     command: str,
     use: Callable[[str], object],
 ) -> int:
-    """Run a command on a host, pass its lines to `use`, and return its exit code."""
-    # The guard kills the command when this process ends. sshd only closes the command's
-    # input then, and would let it run until it writes again.
+    """Run a command on a host, call `use` with each output line, and return the exit code."""
+    # This watchdog kills the remote command when the local process exits. sshd would
+    # only close the command's stdin, and leave it running until its next write.
     guard = "{ cat; kill $$; } <&3 >/dev/null 2>&1 &"
     guarded = f"exec 3<&0; {guard} exec {command}"
     target = f"{host}.{environment.domain}"
@@ -157,9 +167,10 @@ def read_lines(
 
 @contextlib.contextmanager
 def run_afterwards(environment: Environment, host: str, command: str) -> Iterator[None]:
-    """Let a host run a command when the block ends, also if this process is killed."""
+    """Run a command on a host when the `with` block exits, even if this process is killed."""
     target = f"{host}.{environment.domain}"
-    # Its input ends with this process. In a session of its own, it gets no Ctrl-C.
+    # The remote shell waits for stdin to close, which also happens if this process
+    # dies. ssh runs in a separate session so that Ctrl-C does not reach it.
     waiting = f"cat >/dev/null; {command} >/dev/null 2>&1"
     with _write_temporarily(environment) as config:
         words = ["ssh", "-F", config, target, waiting]
@@ -175,9 +186,9 @@ def forward(
 ) -> int:
     """Forward a loopback port to a container until Ctrl-C, and return the exit code.
 
-    A host cannot reach a container that is only on an internal network. So the
-    connection ends at a second sshd, which runs in the container's network and answers
-    through the session of the first.
+    A host cannot reach a container that is only on an internal network. The tunnel
+    therefore ends at a second sshd, which runs in the container's network namespace and
+    communicates through an SSH session to the host.
     """
     target = f"{host}.{environment.domain}"
     here, there = ports
@@ -190,13 +201,13 @@ def forward(
 
     with _write_temporarily(environment) as config:
         inner = shlex.join(["ssh", "-F", config, target, second_sshd])
-        # Ctrl-C ends the outer session alone, which then closes this one.
+        # Ctrl-C must only end the outer SSH session, which then closes the proxy session.
         proxy = shlex.join(["sh", "-c", f"trap '' INT; exec {inner}"])
         options = {
             "ProxyCommand": proxy.replace("%", "%%"),
             "ExitOnForwardFailure": "yes",
             "PermitLocalCommand": "yes",
-            # OpenSSH runs it once the port is open.
+            # OpenSSH runs this command once the local port is listening.
             "LocalCommand": f"echo {notice}",
         }
         flags = [f"-o{key}={value}" for key, value in options.items()]
@@ -206,7 +217,7 @@ def forward(
 
 @contextlib.contextmanager
 def _write_temporarily(environment: Environment) -> Iterator[str]:
-    """Yield the path of a configuration that exists for one command."""
+    """Write a temporary SSH config for a single command and yield its path."""
     if shutil.which("ssh") is None:
         raise operate.ToolError("The program ssh is missing: install openssh-client.")
     with tempfile.TemporaryDirectory() as folder:
@@ -214,9 +225,9 @@ def _write_temporarily(environment: Environment) -> Iterator[str]:
 
 
 def install(environment: Environment) -> None:
-    """Let every `ssh` of this user know the environment.
+    """Add a cluster's hosts to the user's SSH config.
 
-    A person with a key of their own gets no copy of the shared one.
+    The stack's shared private key is not written if the user has a personal key.
     """
     if environment.own_key:
         access = dataclasses.replace(environment.access, operator_private_key="")
@@ -224,7 +235,7 @@ def install(environment: Environment) -> None:
     config = _find_config()
     include = _make_include()
     config.parent.mkdir(mode=0o700, exist_ok=True)
-    # At the top, because after a `Host` it would apply to that host alone.
+    # Put the `Include` first: after a `Host` line it would apply only to that host.
     user_files.edit(
         config,
         lambda content: content if include in content else include + content,
@@ -233,16 +244,16 @@ def install(environment: Environment) -> None:
 
 
 def list_installed(stack: Stack) -> list[str]:
-    """List the domains that this user's `ssh` knows of a stack, or of its named cluster."""
+    """List the SSH config domains installed for a stack, or for its selected cluster."""
     own = _find_folder(name_domain(stack))
     folders = [own, *own.parent.glob(f"{own.name}--*")]
     return [folder.name for folder in folders if folder.exists()]
 
 
 def leads_elsewhere(domain: str, access: ssh.SshAccess[str] | None) -> bool:
-    """True if this user's `ssh` knows another stack of this name.
+    """Return whether a domain's installed SSH config belongs to another stack of the same name.
 
-    The sandbox and Azure may each have one.
+    The sandbox and Azure can each have a stack with that name.
     """
     known_hosts = _find_folder(domain) / "known_hosts"
     if access is None or not known_hosts.exists():
@@ -253,7 +264,7 @@ def leads_elsewhere(domain: str, access: ssh.SshAccess[str] | None) -> bool:
 
 
 def uninstall(domain: str) -> None:
-    """Undo `install`, and delete the key."""
+    """Remove a domain's hosts from the user's SSH config and delete the stored keys."""
     folder = _find_folder(domain)
     shutil.rmtree(folder, ignore_errors=True)
 

@@ -1,7 +1,8 @@
-"""Replaces the shared key, the SSH authority and the keys of running hosts.
+"""Rotates the shared SSH key, the SSH CA and the host keys of running hosts.
 
-The state gets the new keys before any host, and loses the old ones after the last. Each
-step can run again, and asks no record of which hosts are done (docs/adr/hosts.md).
+The new keys are saved in the Pulumi state before any host receives them. The old keys
+are removed from the state only after every host is updated. Each step is idempotent, so
+progress is not tracked per host (docs/adr/hosts.md).
 """
 
 import asyncio
@@ -17,13 +18,14 @@ from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import Hosts, HostUnreachable
 from azure_swarm.providers.swarm.types import host_operators, keys
 
-# sshd does not listen for a moment while it reads its settings again.
+# sshd briefly stops listening while it reloads its configuration.
 _RELOAD_SECONDS = 10.0
 
 
 def is_under_way(stack: Stack) -> bool:
-    """True if a rotation has begun, and not finished."""
-    # The public key says so without the state's secrets, unless a program has hidden it.
+    """Return whether an SSH key rotation has started but not finished."""
+    # The CA's public key shows whether a rotation is in progress, so decrypt the state
+    # only if the program has marked that key as secret.
     access = state.find_access(stack.public.export)
     if access and not isinstance(access.ca_public_key, str):
         access = stack.access
@@ -33,7 +35,11 @@ def is_under_way(stack: Stack) -> bool:
 
 
 def begin(stack: Stack) -> None:
-    """Write new keys into the state. Raise a `ToolError` if a host could not get them."""
+    """Start an SSH key rotation by saving new keys in the Pulumi state.
+
+    Raise a `ToolError` if the program supplies its own keys, or if the keys are used by
+    machines that azure-swarm does not manage.
+    """
     export = stack.whole_export
     authority = key_overlap.find_authority(export, stack.access.ca_public_key)
     if authority is None:
@@ -54,15 +60,17 @@ def begin(stack: Stack) -> None:
 
 
 def finish(stack: Stack) -> None:
-    """Bring the new keys to all hosts, then take the old ones out of the state.
+    """Install the new SSH keys on all hosts, then remove the old keys from the Pulumi state.
 
-    Raise a `ToolError` that names the hosts which may still accept the old key.
+    On failure, raise a `ToolError` that lists the hosts that may still accept the old
+    key.
     """
     export = stack.whole_export
     access = stack.access
     machines = sorted(state.list_machines(stack.export))
 
-    # The jump host comes first: the new key alone must lead through it to the others.
+    # Update the jump host first: the other hosts must be reachable through it with only
+    # the new key.
     jump = [name for name in machines if name == access.jump_name]
     others = [name for name in machines if name not in jump]
     unfinished = machines if _rotate(stack, jump) else _rotate(stack, others)
@@ -78,9 +86,9 @@ def finish(stack: Stack) -> None:
 
 
 def _rotate(stack: Stack, names: Sequence[str]) -> list[str]:
-    """Give hosts the new keys, and revoke the old key where the new ones work.
+    """Install the new SSH keys on hosts, and revoke the old key wherever the new keys work.
 
-    Return the hosts where this fails.
+    Return the names of the hosts on which this fails.
     """
     access = stack.access
     authority = key_overlap.find_authority(stack.whole_export, access.ca_public_key)
@@ -96,7 +104,7 @@ def _rotate(stack: Stack, names: Sequence[str]) -> list[str]:
         additions[name] = [*ssh_keys.list_keys("shared", [new, old]), identity]
     failures = stack.connect(lambda hosts: _send_all(hosts, additions))
 
-    # This request travels with the new keys alone, and so proves them.
+    # The revocation is sent using only the new keys, which verifies that they work.
     revocation = [
         *ssh_keys.list_keys("shared", [new]),
         *ssh_keys.list_keys("revoked", [old]),
@@ -116,7 +124,7 @@ async def _send_all(
     hosts: Hosts,
     requests: Mapping[str, Sequence[str]],
 ) -> dict[str, str]:
-    """Send each host its request, and return the errors by host."""
+    """Send key updates to the hosts in parallel, and return the error messages by host."""
     failures = {}
 
     async def send(name: str) -> None:

@@ -13,30 +13,31 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 
 class Container(NamedTuple):
-    """The container of a task."""
+    """The host and ID of a swarm task's container."""
 
     host: str
     id: str
 
 
 class Location(NamedTuple):
-    """A service's full name and its containers, and the hosts of its swarm."""
+    """Where a service runs: its full name, its containers, and the swarm's hosts."""
 
     name: str
     containers: Sequence[Container]
-    """Those that are up, and then those that wait for their health check."""
+    """The running containers, followed by containers still waiting for their health check."""
     starting: Sequence[str]
     """The ids of the tasks that wait for their health check."""
     leader: str
     hosts: Mapping[str, str]
-    """The names of the hosts, by the ids of their nodes."""
+    """The host names, keyed by swarm node ID."""
 
 
 async def require_service(stack: Stack, client: SwarmClient, name: str) -> ApiObject:
-    """Return the service with this name, or with `shop_web` for `web`.
+    """Look up a swarm service by its full name (`shop_web`) or short name (`web`).
 
-    The services in the state come first. But the swarm has a new one earlier: while the
-    `up` that creates it still waits. Raise a `ToolError`.
+    Services in the Pulumi state take precedence. Other services match too, because a
+    new service exists on the swarm while the `up` that creates it is still waiting.
+    Raise a `ToolError` unless exactly one existing service matches.
     """
     recorded = stack.swarm.services
     listed = await client.request("GET", "/services") or []
@@ -69,7 +70,7 @@ def find_container(stack: Stack, service: str) -> Container:
 
 
 def locate(stack: Stack, name: str) -> Location:
-    """Ask the swarm where a service runs. Raise a `ToolError` if it has none such."""
+    """Query the swarm for a service's containers, or raise a `ToolError` if it is not found."""
 
     async def ask_swarm(hosts: Hosts) -> Location:
         client = SwarmClient(hosts, stack.swarm.managers)
