@@ -1,4 +1,4 @@
-"""Requests that commands send to Azure without the program, and advice on its errors.
+"""Azure requests that commands send without Pulumi, and advice on Azure errors.
 
 operator_role.py detects an outdated role, dns_zone.py checks the zone of `dnsZone`, and
 shortages.py suggests another size when Azure has no capacity or quota for a host.

@@ -1,4 +1,7 @@
-"""`--admit`: keeps doors open while a command runs, and closes those of killed runs."""
+"""Implements `--admit`, which adds temporary firewall rules while a command runs.
+
+It also removes expired rules left behind by killed runs.
+"""
 
 import asyncio
 import concurrent.futures
@@ -30,7 +33,11 @@ _FORBIDDEN = 403
 
 
 def require_address(stack: Stack, text: str) -> None:
-    """Raise a `ToolError` unless this is one public address that a door can let in."""
+    """Raise a `ToolError` unless the `--admit` value is a single public IPv4 address.
+
+    The sandbox also accepts its own client IP address. Stacks with `access: private` do
+    not support `--admit`.
+    """
     try:
         address = ipaddress.IPv4Address(text)
         is_public = address.is_global and not address.is_multicast
@@ -53,7 +60,10 @@ def require_address(stack: Stack, text: str) -> None:
 
 @contextlib.contextmanager
 def admit(stacks: Sequence[Stack], address: str, *tokens: str) -> Iterator[None]:
-    """Let an address through the stacks' firewalls of some types, until the block ends."""
+    """Allow an IP address through the stacks' firewalls for the duration of the `with` block.
+
+    `tokens` are the Pulumi resource types of the firewalls to open.
+    """
     keeper = _Keeper(stacks[0].cloud, address)
     for stack in stacks:
         keeper.ids += firewalls.list_ids(stack.whole_export, *tokens)
@@ -80,9 +90,9 @@ def admit(stacks: Sequence[Stack], address: str, *tokens: str) -> Iterator[None]
 
 
 def sweep(stack: Stack) -> list[doors.Door]:
-    """Close the doors whose lease has ended, and list other runs' doors that stay open.
+    """Remove expired temporary firewall rules, and return the remaining rules of other runs.
 
-    Most commands need no login to Azure, so this goes on without an answer.
+    Azure errors are ignored, because most commands do not require an Azure login.
     """
     ids = firewalls.list_ids(stack.public.whole_export, doors.GROUP, doors.REGISTRY)
     staying: set[doors.Door] = set()
@@ -102,7 +112,7 @@ def sweep(stack: Stack) -> list[doors.Door]:
 
 
 async def _close_ended(firewall: firewalls.Firewall) -> list[doors.Door]:
-    """Close the doors whose lease has ended, and list those that stay open."""
+    """Remove a firewall's expired temporary rules, and return the temporary rules that remain."""
     found = firewall.list_doors()
     ended = [door for door in found if door.until < _get_time()]
     if not ended or firewall.is_busy:
@@ -120,7 +130,7 @@ async def _close_ended(firewall: firewalls.Firewall) -> list[doors.Door]:
 
 
 class _Keeper:
-    """Holds the door of a run open in each firewall, in a thread beside the command."""
+    """Maintains this run's temporary rule in each firewall, from a background thread."""
 
     def __init__(self, cloud: clouds.Cloud, address: str) -> None:
         self.door = doors.Door(address, secrets.token_hex(4), _get_time())
@@ -133,7 +143,10 @@ class _Keeper:
         self._turn = asyncio.Lock()
 
     async def keep(self, socket: str) -> None:
-        """Open the doors, renew them until `ending`, and close them."""
+        """Add the temporary firewall rules, renew their leases, and remove them on exit.
+
+        This runs until the `ending` future completes.
+        """
         ending = asyncio.wrap_future(self.ending)
         async with self._cloud.open_manager() as self._azure:
             try:
@@ -141,7 +154,7 @@ class _Keeper:
                 async with await asyncio.start_unix_server(self._answer, socket):
                     self.opened.set_result(None)
                     while not (await asyncio.wait([ending], timeout=CHECK_SECONDS))[0]:
-                        # The lease outlasts several failures.
+                        # The lease is long enough to survive several failed renewals.
                         with contextlib.suppress(operate.ToolError):
                             await self._change(self._open, self.ids)
             finally:
@@ -152,7 +165,10 @@ class _Keeper:
         reader: asyncio.StreamReader,
         writer: asyncio.StreamWriter,
     ) -> None:
-        """Open a firewall that the program has just created, or written without doors."""
+        """Handle the Pulumi program's request to add the temporary rule to a firewall.
+
+        The program sends it after creating a firewall or overwriting its rules.
+        """
         resource_id = (await reader.readline()).decode().strip()
         if resource_id not in self.ids:
             self.ids.append(resource_id)
@@ -175,7 +191,7 @@ class _Keeper:
             await firewall.close([self.door])
 
     async def _change(self, change: firewalls.Change, ids: Sequence[str]) -> None:
-        """Change each firewall, even if another refuses. Raise a `ToolError`."""
+        """Apply a change to all given firewalls, then raise a `ToolError` if any failed."""
         async with self._turn:
             changes = [firewalls.change(self._azure, each, change) for each in ids]
             errors = await asyncio.gather(*changes, return_exceptions=True)
@@ -191,7 +207,11 @@ class _Keeper:
 
 
 async def _wait_for_effect(export: Any, ids: Sequence[str]) -> None:
-    """Wait until new doors let this machine in. If they do not, the command says so."""
+    """Wait until the new temporary firewall rules let this machine connect.
+
+    A timeout is ignored, because the command itself then reports the connection
+    failure.
+    """
     with contextlib.suppress(waiting.DeadlineReached):
         access = state.find_access(export)
         has_group = set(firewalls.list_ids(export, doors.GROUP)) & set(ids)

@@ -1,4 +1,4 @@
-"""The disk with a stack's volumes, and the snapshots of that disk."""
+"""Looks up a stack's data disk and lists its snapshots."""
 
 import dataclasses
 import json
@@ -14,7 +14,7 @@ from azure_swarm.providers.swarm.volumes import snapshots
 
 
 def require_disk(stack: Stack) -> dict[str, Any]:
-    """Return the inputs of the `AttachedDisk`. Raise a `ToolError` if there is none."""
+    """Return the data disk's `AttachedDisk` inputs, or raise a `ToolError` if there is no disk."""
     place = state.find_disk(stack.export)
     if place is not None:
         return place
@@ -31,7 +31,7 @@ async def list_all(
     azure: resource_manager.ResourceManager,
     group_id: str,
 ) -> list[snapshots.Snapshot]:
-    """List the backups of an environment, and the snapshots that its updates took."""
+    """List a stack's manual and scheduled backups, and the snapshots taken during updates."""
     return await snapshots.list_snapshots(
         azure,
         snapshots.make_backup_group(group_id),

@@ -1,4 +1,4 @@
-"""Checks the zone of the setting `dnsZone`, and the records that others have in it."""
+"""Validates the DNS zone in the `dnsZone` setting and detects records owned by others."""
 
 import fnmatch
 import shlex
@@ -23,17 +23,17 @@ _FORBIDDEN = 403
 
 
 def require_usable(stack: Stack) -> None:
-    """Raise a `ToolError` if an update on Azure could not keep records in the zone."""
+    """Raise a `ToolError` if an update on Azure could not manage DNS records in `dnsZone`."""
     settings = stack.settings
     zone_id = str(settings.get("dnsZone") or "")
     if not zone_id or settings.get("sites") not in (True, "true"):
         return
-    # Imported here because every command would wait for it.
+    # Imported lazily to avoid slowing down every command.
     from azure_swarm.components.azure import dns
 
     zone = dns.find_zone(zone_id)
     if zone is None:
-        # The program refuses it.
+        # The program reports a malformed zone ID itself.
         return
 
     export = stack.public.whole_export
@@ -62,7 +62,7 @@ def require_usable(stack: Stack) -> None:
             ) from error
         return
     except (kit.ResourceError, TimeoutError):
-        # The update itself will say what is wrong with the login.
+        # The update itself will report any login problem.
         return
 
     if missing:
@@ -78,7 +78,10 @@ def require_usable(stack: Stack) -> None:
 
 
 async def _list_missing_actions(zone_id: str) -> list[str]:
-    """List what the login may not do with records. Raise `RequestRefused`."""
+    """List the DNS record permissions that the current Azure login is missing on a zone.
+
+    Raise `RequestRefused` if Azure rejects the check.
+    """
     azure = resource_manager.ResourceManager()
     try:
         await azure.send("GET", f"{zone_id}/A", version=_RECORDS.api_version)
@@ -87,8 +90,8 @@ async def _list_missing_actions(zone_id: str) -> list[str]:
             return list(_ACTIONS)
         raise
 
-    # The operator's role has all actions or none. But the right to read may come from
-    # another role, such as Reader, which may also list its own permissions.
+    # The operator role grants either all of these actions or none. Read access may also
+    # come from another role, such as Reader, which can list its own permissions.
     path = f"{zone_id}/{_PERMISSIONS}"
     roles = await azure.list_all(path, version=_PERMISSIONS_VERSION)
     if not roles:
@@ -97,7 +100,7 @@ async def _list_missing_actions(zone_id: str) -> list[str]:
 
 
 def _is_allowed(action: str, roles: Iterable[kit.Plain]) -> bool:
-    """True if one role has an action, and does not except it."""
+    """Return whether any Azure role grants an action without excluding it in `notActions`."""
 
     def is_among(patterns: Iterable[str]) -> bool:
         return any(fnmatch.fnmatch(action.lower(), item.lower()) for item in patterns)
@@ -112,7 +115,7 @@ async def list_foreign(
     subscription: str | None,
     cloud: clouds.Cloud,
 ) -> list[str]:
-    """List the ids of the records that a state is creating, and that somebody else has."""
+    """List the IDs of DNS records pending creation that already exist with a different owner."""
     marks = takeover.index_new_records(export, subscription)
     if not marks:
         return []
@@ -137,14 +140,14 @@ def refuse_foreign(
     subscription: str | None,
     cloud: clouds.Cloud,
 ) -> None:
-    """Raise a `ToolError` if a state would take over a record of somebody else."""
+    """Raise a `ToolError` if the stack would import a DNS record that it did not create."""
     sentences = []
     for record in operate.run(list_foreign(export, subscription, cloud)):
         words = record.split("/")
         group = words[4]
         zone, _, name = words[-3:]
         full_name = f"{name}.{zone}".removeprefix("@.")
-        # For the sandbox, the command would delete the record of the real zone.
+        # Do not suggest `az` in the sandbox: it would delete the record in the real zone.
         remedy = "remove it from the stack that has it."
         if cloud.is_real:
             options = ["--resource-group", group, "--zone-name", zone, "--name", name]

@@ -1,6 +1,7 @@
-"""The firewalls that `operatorNetworks` fills, and the requests that change their doors.
+"""Adds and removes temporary rules in the firewalls configured by `operatorNetworks`.
 
-The key vault's is left out: a run reaches its secrets through the resource manager.
+The key vault's firewall is excluded, because a run accesses the vault's secrets through
+Azure Resource Manager.
 """
 
 import abc
@@ -13,7 +14,7 @@ from azure_swarm.arm import catalogue, doors
 from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.transport import resource_manager, waiting
 
-# After the program's own rules, and before the one that closes everything else.
+# These priorities come after the program's own rules and before the deny-all rule.
 _PRIORITIES = range(3000, 4000)
 _BUSY = ("Creating", "Updating", "Deleting")
 _BUSY_SECONDS = 180
@@ -21,34 +22,34 @@ _BUSY_SECONDS = 180
 
 @dataclasses.dataclass(frozen=True)
 class Firewall(abc.ABC):
-    """A firewall, as Azure has described it."""
+    """A firewall resource as last read from Azure."""
 
     azure: resource_manager.ResourceManager
     found: dict[str, Any]
 
     @property
     def is_busy(self) -> bool:
-        """True while somebody changes it. A request of ours could cancel that."""
+        """True while the firewall is being changed; a new request could cancel that change."""
         return self.found["properties"]["provisioningState"] in _BUSY
 
     @abc.abstractmethod
     def list_doors(self) -> list[doors.Door]:
-        """List the doors, also those whose lease has ended."""
+        """List the temporary firewall rules, including expired rules."""
 
     @abc.abstractmethod
     async def open(self, door: doors.Door) -> None:
-        """Open a door, or renew its lease."""
+        """Add a temporary firewall rule, or renew its lease."""
 
     @abc.abstractmethod
     async def close(self, closing: Sequence[doors.Door]) -> None:
-        """Close doors."""
+        """Remove the given temporary firewall rules."""
 
 
 Change = Callable[[Firewall], Awaitable[None]]
 
 
 class SecurityGroup(Firewall):
-    """The security group of hosts, or of Azure Bastion."""
+    """The network security group (NSG) of the hosts or of Azure Bastion."""
 
     version = catalogue.TYPES[doors.GROUP].api_version
 
@@ -85,13 +86,16 @@ class SecurityGroup(Firewall):
             await resource_manager.ignore_gone(self._send("DELETE", door))
 
     async def _send(self, method: str, door: doors.Door, body: Any = None) -> None:
-        # One rule alone: a write of the whole group could undo that of an `up`.
+        # Write only this rule: writing the whole NSG could undo a concurrent `up`.
         path = f"{self.found['id']}/securityRules/{door.name}"
         await self.azure.send(method, path, body, version=self.version)
 
 
 class Registry(Firewall):
-    """A container registry. An address that gets in without a door gets none."""
+    """The firewall of a container registry.
+
+    A temporary rule is not added for an IP address that already has permanent access.
+    """
 
     version = catalogue.TYPES[doors.REGISTRY].api_version
 
@@ -114,14 +118,18 @@ class Registry(Firewall):
         await self._write([door for door in self.list_doors() if door not in closing])
 
     def _list_lasting(self) -> list[str]:
-        """List the sources that belong to no door."""
+        """List the permanently allowed IP ranges, excluding temporary firewall rules."""
         sources = [rule["value"] for rule in self._rule_set.get("ipRules") or ()]
         for door in self.list_doors():
             sources = [source for source in sources if not doors.admits(source, door)]
         return sources
 
     async def _write(self, wanted: Sequence[doors.Door]) -> None:
-        """Write rules and tags in one request, so that no rule is without its lease."""
+        """Replace the registry's temporary firewall rules with `wanted`.
+
+        Rules and lease tags are written in one request, so every rule has an expiry
+        time.
+        """
         tags = dict(self.found.get("tags") or {})
         for door in self.list_doors():
             del tags[door.name]
@@ -135,7 +143,7 @@ class Registry(Firewall):
 
 
 def list_ids(export: Any, *tokens: str) -> list[str]:
-    """List the ids of our firewalls of some types in a state."""
+    """List the Azure IDs of azure-swarm's firewalls of the given types in a Pulumi state."""
     ids = []
     for item in state.list_entries(export):
         if item["type"] not in tokens or not item.get("id"):
@@ -151,7 +159,10 @@ async def find(
     azure: resource_manager.ResourceManager,
     resource_id: str,
 ) -> Firewall | None:
-    """Ask Azure for a firewall; None if it is gone. Raise `RequestRefused`."""
+    """Read a firewall from Azure, or return None if it does not exist.
+
+    Raise `RequestRefused` if Azure rejects the request.
+    """
     is_registry = "/microsoft.containerregistry/" in resource_id.lower()
     kind = Registry if is_registry else SecurityGroup
     request = azure.send("GET", resource_id, version=kind.version)
@@ -164,7 +175,10 @@ async def change(
     resource_id: str,
     apply: Change,
 ) -> None:
-    """Change a firewall if it exists, once nobody else does. Raise a `ResourceError`."""
+    """Apply a change to a firewall after any concurrent change has finished.
+
+    Do nothing if the firewall does not exist. Raise a `ResourceError` on failure.
+    """
     waiter = waiting.Waiter(resource_id, _BUSY_SECONDS)
     while firewall := await find(azure, resource_id):
         if firewall.is_busy:
@@ -174,7 +188,7 @@ async def change(
             await apply(firewall)
             return
         except resource_manager.RequestRefused as error:
-            # Another run may have come first, and taken the priority.
+            # A concurrent run may have taken the same rule priority first.
             later = await find(azure, resource_id)
             if later and later.found == firewall.found:
                 raise

@@ -1,6 +1,6 @@
-"""Detects that the operator has the role of an earlier version.
+"""Detects an Azure operator role that was defined by an older azure-swarm version.
 
-With such a role, an update on Azure would stop half way.
+An outdated role is missing permissions, so an update could fail partway through.
 """
 
 from azure_swarm import hints, operate
@@ -8,9 +8,9 @@ from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 
-# A role cannot read itself. But Azure checks the right to a request before it looks for
-# the resource. So we ask for two resources that do not exist: one needs the newest
-# right that any stack may use, the other a right that the role always had.
+# The role cannot read its own definition, but Azure checks permissions before it looks
+# up a resource. So probe two nonexistent resources: one requires the newest permission
+# that any stack may use, the other a permission that the role has always included.
 _NEWEST = "/providers/Microsoft.Compute/locations/westeurope/diskOperations/none"
 _OLDEST = (
     "/resourceGroups/none/providers/Microsoft.ContainerRegistry"
@@ -20,7 +20,10 @@ _FORBIDDEN = 403
 
 
 def find_advice(stack: Stack) -> str:
-    """Return how to update the role; empty if it is current, or if nobody can tell."""
+    """Return instructions for updating an outdated Azure operator role.
+
+    Return an empty string if the role is current or cannot be checked.
+    """
     subscription = stack.cloud.find_subscription(stack.name)
     if not subscription or not operate.run(_is_older(f"/subscriptions/{subscription}")):
         return ""
@@ -33,7 +36,7 @@ def find_advice(stack: Stack) -> str:
 
 
 def make_update_command(subscription: str) -> str:
-    """Return the command that gives the role the rights of this version."""
+    """Return the shell command that updates the operator role to this version's permissions."""
     role = hints.Hints(program=hints.current().program).make(
         "role", SUBSCRIPTION=subscription
     )
@@ -43,7 +46,7 @@ def make_update_command(subscription: str) -> str:
 
 
 async def _is_older(scope: str) -> bool:
-    """True if the role lacks the newest right, but has the oldest."""
+    """Return whether the login has the operator role's oldest permission but not its newest."""
     azure = resource_manager.ResourceManager()
     if not await _is_forbidden(azure, f"{scope}{_NEWEST}"):
         return False
@@ -56,6 +59,6 @@ async def _is_forbidden(azure: resource_manager.ResourceManager, path: str) -> b
     except resource_manager.RequestRefused as error:
         return error.status == _FORBIDDEN
     except (kit.ResourceError, TimeoutError):
-        # The update itself will say what is wrong with the login.
+        # The update itself will report any login problem.
         return False
     return False

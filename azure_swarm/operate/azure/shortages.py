@@ -1,6 +1,6 @@
-"""What to do when Azure has no capacity or no quota for a host, or no room in a region.
+"""Suggests fixes for Azure capacity errors, quota errors and regions closed to new customers.
 
-docs/adr/hosts.md explains why that is not automatic.
+docs/adr/hosts.md explains why the fixes are not applied automatically.
 """
 
 import re
@@ -20,23 +20,26 @@ if TYPE_CHECKING:
 _SHORTAGE = re.compile(
     r"\b(SkuNotAvailable|(?:Zonal)?AllocationFailed"
     r"|Overconstrained(?:Zonal)?AllocationRequest"
-    # Azure uses the second code for much else.
+    # Azure also uses OperationNotAllowed for many errors unrelated to quotas.
     r"|QuotaExceeded|OperationNotAllowed(?=.*\bquota\b))\b",
     re.DOTALL,
 )
 _QUOTA_CODES = ("QuotaExceeded", "OperationNotAllowed")
-# The quota of all families together, in Azure's words of today and of earlier years.
+# The regional vCPU quota across all VM families, in Azure's current and older wording.
 _REGIONAL_QUOTA = re.compile(
     r"exceeding (approved Total Regional Cores quota|quota limits of Core)\b"
 )
 _CLOSED = "not accepting new customers"
-# The host that serves a registry of blobs. Only it and the jump host are outside the
+# The host of the blob-backed registry. Only this host and the jump host are outside the
 # swarm.
 _REGISTRY = "registry"
 
 
 def suggest_region(commands: Hints, errors: Sequence[pulumi_cli.Error]) -> str:
-    """Return the way out of a region that is closed to new tenants; empty for others."""
+    """Suggest another region if Azure reports that this one does not accept new customers.
+
+    Return an empty string for other errors.
+    """
     if not any(_CLOSED in error.message for error in errors):
         return ""
     command = commands.pulumi("config set location swedencentral")
@@ -47,7 +50,7 @@ def suggest_region(commands: Hints, errors: Sequence[pulumi_cli.Error]) -> str:
 
 
 def suggest_sizes(stack: Stack, errors: Sequence[pulumi_cli.Error]) -> Iterator[str]:
-    """Yield what to do about each host that Azure had no capacity or quota for."""
+    """Yield advice for the hosts that failed with an Azure capacity or quota error."""
     others = [error for error in errors if not _REGIONAL_QUOTA.search(error.message)]
     if len(others) < len(errors):
         yield (
@@ -65,16 +68,16 @@ def suggest_sizes(stack: Stack, errors: Sequence[pulumi_cli.Error]) -> Iterator[
         try:
             loaded = environments.load_settings(stack.project, stack.name)
         except inputs.ComponentError:
-            # The program has run, so it has other settings than ours.
+            # The program ran with these settings, so it must use a custom settings schema.
             return
         for name, code in shortages.items():
             yield suggest_size(name, code, loaded, stack.hints)
 
 
 def find_shortages(errors: Iterable[pulumi_cli.Error]) -> dict[str, str]:
-    """Return Azure's error code for each host that it had no capacity or quota for.
+    """Return Azure's error code for each host that hit a capacity or quota limit.
 
-    The keys are the hosts' names without their generation.
+    The keys are host names without their generation suffix.
     """
     shortages = {}
     for error in errors:
@@ -91,7 +94,7 @@ def suggest_size(
     loaded: "settings.Settings",
     commands: Hints,
 ) -> str:
-    """Return which size to try next for a host without capacity or quota."""
+    """Return a message suggesting another VM size for a host that hit a capacity or quota limit."""
     host = next((host for host in loaded.plan.hosts if host.name == name), None)
     if host is not None:
         setting = f"hostSizes.{name}"
