@@ -1,1 +1,4 @@
-"""What `branch` does. The swarm is the only record of a branch (docs/adr/branches.md)."""
+"""Implements the `branch` command, which manages preview environments.
+
+Preview environments are recorded only on the swarm (docs/adr/branches.md).
+"""

@@ -1,6 +1,6 @@
-"""Reads a branch from the checkout, and runs its program with a state that is not kept.
+"""Deploys a preview environment from the checkout, using a temporary Pulumi state.
 
-The swarm provider adopts what an earlier run has made.
+The swarm provider adopts the objects that earlier runs created.
 """
 
 import contextlib
@@ -32,7 +32,7 @@ _PROVIDER = pathlib.Path(operate.__file__).parents[1] / "providers/swarm/bin"
 
 
 class Checkout:
-    """The compose files here, and those settings of the stack that they are read with."""
+    """The working tree's compose files, and the stack settings needed to read them."""
 
     def __init__(self, stack: Stack) -> None:
         self._stack = stack
@@ -43,7 +43,7 @@ class Checkout:
         return settings_files.parse(self._settings.get(key) or None)
 
     def _read_map(self, key: str) -> dict[str, str]:
-        """Return a setting whose entries may be encrypted. No message shows those."""
+        """Return a decrypted map setting, marking secret entries so that messages hide them."""
         entry = self._decrypted.get(f"{self._stack.project.name}:{key}") or {}
         written = self._read(key) or {}
         values = {}
@@ -54,7 +54,7 @@ class Checkout:
         return values
 
     def read(self, name: str, nodes: Sequence[ApiObject]) -> isolation.Branch:
-        """Return the applications as a branch. Raise a `ToolError`."""
+        """Load the compose files as a preview environment, or raise a `ToolError` if invalid."""
         folder = self._stack.project.folder
         files = settings_files.list_applications(self._stack.name, folder)
         (served,) = state.list_ours(self._stack.export, "Sites")
@@ -81,13 +81,17 @@ class Checkout:
             raise operate.ToolError(str(error)) from error
 
     def deploy(self, branch: isolation.Branch, nodes: Sequence[ApiObject]) -> set[str]:
-        """Build and start a branch. Return the ids of its objects, or raise a `ToolError`."""
+        """Build and deploy a preview environment, and return the IDs of its resources.
+
+        Raise a `ToolError` if the deployment fails.
+        """
         stack = self._stack
         place = program.Place(
             connection={**vars(stack.access), "managers": stack.swarm.managers},
             platform=platforms.find_common(nodes),
             push_login=state.find_push_login(stack.export) or {},
-            # A stack with sites builds Caddy's image.
+            # Caddy's service has the registry credentials, because every stack with
+            # sites builds its image.
             pull_login=state.find_service(stack.export, CERTIFICATES)["registryAuth"],
             options={
                 "registry_accounts": self._read_map("registryAccounts"),
@@ -97,7 +101,7 @@ class Checkout:
         )
         with (
             tempfile.TemporaryDirectory(prefix="azure-swarm-branch-") as folder,
-            # The program and Docker's provider must mean the same by a relative path.
+            # The program and the Docker provider must resolve relative paths identically.
             contextlib.chdir(folder),
             forwarding.forward_ports(stack),
         ):
@@ -119,7 +123,11 @@ class Checkout:
         return {resource["id"] for resource in resources if "id" in resource}
 
     def _make_secret(self, name: str) -> str:
-        """Return the stack's own value, which fits its backups, or else a lasting one."""
+        """Return the value of a generated secret for a preview environment.
+
+        Reuse the stack's value if there is one, so that it matches the stack's backups.
+        Otherwise derive a value that stays the same across runs.
+        """
         export = state.reveal(self._stack.export)
         for token in state.list_current(export, "swarm:index:RandomToken"):
             if state.get_name(token["urn"]) == name:
@@ -130,7 +138,10 @@ class Checkout:
 
 
 def _make_workspace(folder: str) -> automation.LocalWorkspaceOptions:
-    """Return a project and a state in a folder. Only this process knows the passphrase."""
+    """Set up a temporary Pulumi project and backend in a folder, and return workspace options.
+
+    The state's passphrase is random and is never stored.
+    """
     providers = {"swarm": _PROVIDER} if hints.IS_CHECKOUT else {}
     # Pulumi warns of plugins that it finds on PATH.
     if docker := shutil.which("pulumi-resource-docker"):
@@ -139,13 +150,14 @@ def _make_workspace(folder: str) -> automation.LocalWorkspaceOptions:
     project = {"name": "branch", "runtime": "python", "plugins": {"providers": listed}}
     pathlib.Path(folder, "Pulumi.json").write_text(json.dumps(project))
 
-    # Pulumi would note each of these projects in the user's own folder.
+    # Use a separate PULUMI_HOME, or Pulumi would record every temporary project in the
+    # user's.
     home = pathlib.Path(os.environ.get("PULUMI_HOME") or "~/.pulumi").expanduser()
     (home / "plugins").mkdir(parents=True, exist_ok=True)
     pathlib.Path(folder, "plugins").symlink_to(home / "plugins")
 
     command = automation.PulumiCommand(skip_version_check=True)
-    # The sandbox's `pulumi` would run the stack's own project.
+    # Bypass the sandbox's `pulumi` wrapper, which would run the stack's own project.
     command.command = os.environ.get("SANDBOX_PULUMI") or command.command
     return automation.LocalWorkspaceOptions(
         work_dir=folder,

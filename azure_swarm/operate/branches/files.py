@@ -1,4 +1,4 @@
-"""What a branch has on the disk for volumes: its folders, routes and certificates."""
+"""Manages a preview environment's volume folders, routes and certificates on the data disk."""
 
 import contextlib
 import json
@@ -15,7 +15,7 @@ from azure_swarm.providers.swarm.transport.hosts import Hosts
 _CADDY = f"{disk.FOLDER}/{CERTIFICATES}"
 _CADDY_USER = 65534
 _SECONDS = 600
-# Routes reach the proxies by themselves. This lets Caddy learn the names.
+# The proxies pick up routes automatically. Caddy needs this reload to see new hostnames.
 _RELOAD = (
     f"docker ps -q --filter label=com.docker.swarm.service.name={CERTIFICATES} |"
     " xargs -r -I % docker exec % kill -USR1 1"
@@ -23,7 +23,7 @@ _RELOAD = (
 
 
 class Files:
-    """The files of a branch on the host that has the disk."""
+    """A preview environment's files on the host that the data disk is attached to."""
 
     def __init__(self, hosts: Hosts, host: str, branch: str) -> None:
         self._hosts = hosts
@@ -38,15 +38,15 @@ class Files:
         return await self._hosts.run(self._host, command, seconds=_SECONDS, stdin=stdin)
 
     async def list_folders(self) -> list[str]:
-        """List the folders of all volumes."""
+        """List all volume folders on the data disk."""
         return (await self._run("ls")).split()
 
     async def create_folders(self, volumes: Iterable[str]) -> None:
-        """Create those folders of volumes that are missing."""
+        """Create a folder on the data disk for each given volume, unless it already exists."""
         await self._run(shlex.join(["mkdir", "-p", ".", *volumes]))
 
     async def write_routes(self, routes: Mapping[str, Any]) -> None:
-        """Replace the routes in one step, and let Caddy get their certificates."""
+        """Atomically replace the routes file, and reload Caddy so that it obtains certificates."""
         draft = f".{self._prefix}routes"
         await self._run(
             f"install -d -m 700 -o {_CADDY_USER} {_CADDY}/branches",
@@ -58,7 +58,10 @@ class Files:
         )
 
     async def remove_routes(self, kept: Collection[str]) -> None:
-        """Remove the routes, and their certificates but for those of some names."""
+        """Remove the preview environment's routes and TLS certificates.
+
+        Certificates for the hostnames in `kept` are not removed.
+        """
         names = []
         with contextlib.suppress(ValueError, LookupError, TypeError):
             text = await self._run(f"cat {self._routes} || true")
@@ -67,12 +70,12 @@ class Files:
         await self._run(f"rm -rf {' '.join(folders)} {self._routes}", _RELOAD)
 
     async def remove_folders(self) -> None:
-        """Remove the folders of volumes, and copies that were on their way."""
+        """Remove the preview environment's volume folders, including unfinished copies."""
         await self._run(f"rm -rf {self._prefix}* .{self._prefix}*")
 
 
 async def forget_volumes(hosts: Hosts, host: str, branch: str) -> None:
-    """Remove a branch's volumes from a host's engine, with containers that have ended."""
+    """Remove a preview environment's Docker volumes and their leftover containers from a host."""
     prefix = isolation.make_volume_prefix(branch)
     script = (
         f"set -e; for volume in $(docker volume ls -q); do case $volume in {prefix}*)"

@@ -1,4 +1,4 @@
-"""The steps that bring a branch up, and that take it away. Each can run again."""
+"""The idempotent steps that deploy and remove a preview environment."""
 
 import asyncio
 import contextlib
@@ -22,14 +22,21 @@ from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 from azure_swarm.sites import branches
 
 Filler = Callable[[HostDisk, str, list[str]], Awaitable[None]]
-"""Gives new volumes their data. It gets their prefix, and their names in the stack."""
+"""A callback that fills a preview environment's new volumes with data.
+
+It receives the data disk, the volume name prefix, and the names of the stack's
+corresponding volumes.
+"""
 
 _TEMPLATE = "/etc/sites/branches.txt"
 _ROUTES_SECONDS = 90
 
 
 class Update:
-    """A `branch up`. Creating it changes nothing, and raises a `ToolError` to refuse."""
+    """One run of `branch up`, which creates or updates a preview environment.
+
+    The constructor changes nothing. It raises a `ToolError` if a precondition fails.
+    """
 
     def __init__(self, stack: Stack, name: str) -> None:
         self._stack = stack
@@ -48,11 +55,11 @@ class Update:
 
     @property
     def urls(self) -> list[str]:
-        """The addresses of the branch."""
+        """The URLs of the preview environment."""
         return [site.url for site in self._branch.sites]
 
     def create_volumes(self, fill: Filler | None) -> None:
-        """Create the volumes that the branch lacks."""
+        """Create the preview environment's missing volumes, using `fill` to add data if given."""
         stack = self._stack
         prefix = isolation.make_volume_prefix(self._branch.name)
 
@@ -71,14 +78,15 @@ class Update:
         stack.connect(create)
 
     def deploy(self) -> None:
-        """Start the services, lead the routes to them, and remove what is outdated."""
+        """Deploy the preview environment's services and routes, and remove obsolete objects."""
         branch = self._branch
 
         async def make_room(hosts: Hosts) -> None:
             client = _make_client(self._stack, hosts)
             await objects.remove_services(client, branch.name, kept=branch.services)
 
-        # After a renaming, two databases would write to one volume.
+        # Remove obsolete services first. Otherwise a renamed database would run twice
+        # and both instances would write to the same volume.
         self._stack.connect(make_room)
         ids = self._checkout.deploy(branch, self._nodes)
 
@@ -93,7 +101,8 @@ class Update:
             try:
                 await self._wait_for_routes()
             except BaseException:
-                # Traefik takes an answer whole or not at all, also the stack's part.
+                # One invalid route makes Traefik reject the whole configuration,
+                # including the stack's own routes.
                 await own.remove_routes(kept=branch.routes["names"])
                 raise
             await objects.remove_others(client, branch.name, kept=ids)
@@ -116,7 +125,7 @@ class Update:
             )
 
     def wait_and_describe(self) -> bool:
-        """Wait until the sites answer, and say how they do. True if they need nothing."""
+        """Wait for the preview's sites to respond, log their status, and return True if ready."""
         own = [site_probes.Site(site.url, site.service) for site in self._branch.sites]
         plan = site_probes.Plan(own, self._plan.http_url, self._plan.https_url)
         survey = deployed.wait_for_sites(self._stack, plan)
@@ -129,7 +138,7 @@ def refuse_clashes(
     branch: isolation.Branch,
     found: Sequence[objects.Object],
 ) -> None:
-    """Raise a `ToolError` if a branch would take the name of an application or a site."""
+    """Raise a `ToolError` if a preview environment's name clashes with an application or site."""
     taken = {names.get_stack(item.labels) for item in found if not item.branch}
     if taken.union(branch.originals.values()).intersection(branch.files):
         raise operate.OptionError(
@@ -208,7 +217,7 @@ def _read_urls(item: objects.Object) -> list[str]:
 
 
 def list_urls(stack: Stack) -> dict[str, list[str]]:
-    """Return the addresses of each branch that has anything on the swarm."""
+    """Return the URLs of every preview environment on the swarm, keyed by its name."""
     stack.require_swarm()
     found = stack.connect(lambda hosts: objects.list_all(_make_client(stack, hosts)))
     urls: dict[str, list[str]] = {}
@@ -219,7 +228,11 @@ def list_urls(stack: Stack) -> dict[str, list[str]]:
 
 
 def remove(stack: Stack, name: str) -> None:
-    """Remove all that has a branch's label or prefix. It goes with its stack, too."""
+    """Remove all swarm objects, volumes and files of a preview environment.
+
+    Do nothing if the stack has been destroyed, which also removes its preview
+    environments.
+    """
     if stack.export is not None and not state.count_deployed(stack.export):
         return
     stack.require_swarm()

@@ -1,4 +1,4 @@
-"""Gives the services of branches the registry's new password, as `up` gives it to others."""
+"""Updates the registry credentials of preview environments after `up` changes the password."""
 
 from collections.abc import Iterable
 
@@ -9,12 +9,15 @@ from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
-# What holds a password of Azure's registry, and of one of blobs.
+# The resource types that hold the password of an Azure or blob-backed registry.
 _PASSWORDS = (":RegistryPassword::", ":HostText::")
 
 
 def renew(stack: Stack, changes: Iterable[pulumi_cli.Change]) -> None:
-    """Renew the accounts if an `up` has replaced a password. No task restarts."""
+    """Update the preview environments' registry credentials if `up` replaced a password.
+
+    This does not restart any tasks.
+    """
     replaced = " ".join(change.urn for change in changes if change.verb == "replaced")
     if any(kind in replaced for kind in _PASSWORDS):
         for cluster in stack.list_clusters():
@@ -33,7 +36,7 @@ def _renew(stack: Stack) -> None:
             if not login or names.BRANCH_LABEL not in Service(service).labels:
                 continue
             live, tasks, _ = await convergence.read_service(client, service["ID"])
-            # A write would run it again.
+            # Updating a one-off job would run it again.
             if not judgement.runs_once(live, tasks):
                 path = f"/services/{service['ID']}"
                 await client.change(path, lambda _spec: None, registry_auth=login)

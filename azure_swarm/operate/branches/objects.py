@@ -1,4 +1,4 @@
-"""The services, networks, configs and secrets of branches, as the swarm has them."""
+"""Lists and deletes the swarm services, networks, configs and secrets of preview environments."""
 
 import asyncio
 import dataclasses
@@ -18,7 +18,7 @@ _SECONDS = 600
 
 @dataclasses.dataclass(frozen=True)
 class Object:
-    """An object of the swarm."""
+    """A service, config, secret or network on the swarm."""
 
     kind: str
     id: str
@@ -26,21 +26,21 @@ class Object:
 
     @property
     def labels(self) -> Mapping[str, str]:
-        """Its labels."""
+        """The object's Docker labels."""
         return self.spec.get("Labels") or {}
 
     @property
     def branch(self) -> str:
-        """The branch that it belongs to; empty for none."""
+        """The name of the preview environment that owns the object, or an empty string."""
         return self.labels.get(names.BRANCH_LABEL, "")
 
 
 async def list_all(client: SwarmClient) -> list[Object]:
-    """List the objects of the stack and of all branches."""
+    """List all services, configs, secrets and networks, including preview environments'."""
     found = []
     for kind in ("services", "configs", "secrets", "networks"):
         for item in await client.request("GET", f"/{kind}") or []:
-            # A network has its fields at the top, and other objects in their spec.
+            # A network's fields are at the top level; other objects nest them under `Spec`.
             object_id = item.get("ID") or item["Id"]
             found.append(Object(kind, object_id, item.get("Spec", item)))
     return found
@@ -51,7 +51,7 @@ async def remove_services(
     branch: str,
     kept: Collection[str] = (),
 ) -> None:
-    """Delete the services of a branch, except those with these names."""
+    """Delete a preview environment's services, except the services named in `kept`."""
     own = [item for item in await list_all(client) if item.branch == branch]
     services = [item for item in own if item.kind == "services"]
     doomed = [item for item in services if item.spec["Name"] not in kept]
@@ -63,7 +63,7 @@ async def remove_others(
     branch: str,
     kept: Collection[str] = (),
 ) -> None:
-    """Delete the networks, configs and secrets of a branch, except those with these ids."""
+    """Delete a preview environment's networks, configs and secrets, except the IDs in `kept`."""
     for item in await list_all(client):
         if item.branch == branch and item.kind != "services" and item.id not in kept:
             await _delete(client, item)
@@ -77,7 +77,7 @@ async def _delete(client: SwarmClient, item: Object) -> None:
             await ignore_missing(client.request("DELETE", f"/{item.kind}/{item.id}"))
             break
         except EngineError as error:
-            # A task that is shutting down uses it for a moment.
+            # A task that is shutting down keeps the object in use briefly.
             if "in use by task" not in str(error):
                 raise
             await waiter.pause(str(error))
