@@ -1,5 +1,5 @@
-"""A stack as Pulumi knows it: the `pulumi` command, the state, and its repair.
+"""Runs the Pulumi CLI for a stack, and reads and repairs the stack's state.
 
-Open pulumi_cli.py first: commands run `pulumi` through it. state.py reads an exported
-state, and takeover.py repairs one that is behind the environment.
+Start reading at pulumi_cli.py, through which commands run `pulumi`. state.py reads an
+exported state, and takeover.py repairs a state that is out of date.
 """

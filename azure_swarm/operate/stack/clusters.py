@@ -1,4 +1,4 @@
-"""The clusters in the state of any program that uses our components. Pure."""
+"""Pure functions that find clusters in the Pulumi state of any program using our components."""
 
 import collections
 from collections.abc import Iterator, Mapping
@@ -12,20 +12,21 @@ _Export = Mapping[str, Any]
 _Resource = dict[str, Any]
 
 _ROOT = "pulumi:pulumi:Stack"
-# A program may have outputs with some of these names. Only `Cluster.export` has all.
+# A custom program may export some of these names. Only `Cluster.export` exports them all.
 _EXPORTED = {"nodes", "registry", "ingress", "stacks", "images", "registryLogin"}
 _URLS = {80: "http://{}", 443: "https://{}"}
 
 
 def list_names(export: _Export | None) -> list[str]:
-    """List the clusters. A `Cluster` without a name is called `swarm`."""
+    """List the cluster names in a Pulumi state; an unnamed `Cluster` is called `swarm`."""
     return sorted(_index_swarms(export))
 
 
 def select(export: Any, name: str) -> Any:
-    """Return the state with only one cluster; an empty name means the only one.
+    """Return the Pulumi state narrowed to the named cluster.
 
-    Raise a `ToolError` if the name does not say which.
+    The name may be empty if there is only one cluster. Raise a `ToolError` if it does
+    not identify a cluster.
     """
     swarms = _index_swarms(export)
     if not swarms or (len(swarms) == 1 and name in ("", *swarms)):
@@ -63,16 +64,18 @@ def select(export: Any, name: str) -> Any:
 
 
 def read_outputs(export: _Export | None) -> dict[str, Any]:
-    """Return what `Cluster.export` has exported, or else what the resources tell of it.
+    """Return the stack outputs set by `Cluster.export`, or derive them from the resources.
 
-    They do not tell `images`, since only an `up` that succeeded may name these.
+    Derived outputs omit `images`, because only a successful `up` may publish that
+    output.
     """
     return dict(state.conceal(_read_exported(export) or _describe(export)))
 
 
 def _index_swarms(export: _Export | None) -> dict[str, str]:
     """Return the URNs of the `SwarmCluster`s by the name of their cluster."""
-    # A `Cluster` is no resource. Its name is at the beginning of those of its parts.
+    # `Cluster` is not a Pulumi resource, so derive its name from the name prefix of its
+    # components.
     networks = {
         state.get_name(item["urn"])
         for item in state.list_ours(export, "ClusterNetwork")
@@ -86,7 +89,10 @@ def _index_swarms(export: _Export | None) -> dict[str, str]:
 
 
 def _index_parts(resources: list[_Resource]) -> dict[str, str]:
-    """Return by URN the outermost component of ours that a resource is in, or itself."""
+    """Map each resource's URN to that of its outermost enclosing azure-swarm component.
+
+    A resource outside these components maps to its own URN.
+    """
     parents = {item["urn"]: item.get("parent", "") for item in resources}
     parts = {urn: urn for urn in parents}
     for urn in parts:
@@ -100,7 +106,7 @@ def _list_on_swarm(
     parts: Mapping[str, str],
     swarm: str,
 ) -> set[str]:
-    """List a swarm, the parts that use its provider, and its hosts."""
+    """Return the URNs of a swarm, its hosts, and the components that use its provider."""
     found = {swarm}
     for item in resources:
         if parts.get(state.get_provider(item)) == swarm:
@@ -116,8 +122,9 @@ def _list_in_group(
     swarm: str,
     name: str,
 ) -> set[str]:
-    """List the parts in the resource group of a swarm's network."""
-    # The provider has the network's keys. A failed `up` may have ended before it.
+    """Return the URNs of the components in the same resource group as a swarm's network."""
+    # The provider depends on the network for its keys, which identifies the network.
+    # Fall back to the name if a failed `up` never created the provider.
     networks = {f"{name}-net", "net" if name == "swarm" else ""}
     for item in resources:
         if item["type"] == "pulumi:providers:swarm" and item.get("parent") == swarm:
@@ -145,7 +152,10 @@ def _read_exported(export: _Export | None) -> dict[str, Any]:
 
 
 def _describe(export: _Export | None) -> dict[str, Any]:
-    """Return the outputs of a state with one cluster; empty until a host has joined."""
+    """Derive the stack outputs from the resources in a single-cluster Pulumi state.
+
+    The result is empty until a host has joined the swarm.
+    """
     swarm = state.read_swarm(export)
     if not swarm.nodes:
         return {}
@@ -185,7 +195,7 @@ def _list_urls(
     export: _Export | None,
     swarm: state.DesiredSwarm,
 ) -> Iterator[tuple[str, str]]:
-    """List what `Cluster.urls` has."""
+    """Yield `service:port` and the URL of each load-balanced port, as in `Cluster.urls`."""
     addresses = {
         item["urn"]: item.get("outputs", {}).get("address")
         for item in state.list_ours(export, "Ingress")
@@ -202,7 +212,7 @@ def _list_urls(
 
 
 def _find_output(export: _Export | None, kinds: tuple[str, ...], key: str) -> Any:
-    """Return an output of the first component of these kinds; None if it lacks it."""
+    """Return an output of the first component of the given kinds, or None if it is missing."""
     for item in state.list_ours(export, *kinds):
         return state.reveal(item.get("outputs") or {}).get(key)
     return None

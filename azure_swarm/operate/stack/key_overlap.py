@@ -1,8 +1,9 @@
-"""Begins and ends a rotation of keys in a state that shows its secrets.
+"""Edits a decrypted Pulumi state to begin or end an SSH key rotation.
 
-In between, the `SshAuthority` has the new authority and shared key in front of the old
-ones. So every command and every `up` reaches a host whichever it has, and new hosts boot
-with the new ones. No setting takes part, so no checkout can be too old for it.
+During a rotation, the `SshAuthority` resource lists the new CA and shared key before
+the old ones. Every command, including `up`, can therefore reach hosts with either set
+of keys, and new hosts boot with the new keys. The rotation does not depend on a
+setting, so an outdated checkout cannot interfere with it.
 """
 
 import copy
@@ -18,13 +19,16 @@ from azure_swarm.providers.swarm.types import keys
 _Export = Mapping[str, Any]
 _AUTHORITY = keys.SshAuthority.token
 _IDENTITY = keys.HostIdentity.token
-# Entries of other types, such as a secret in a key vault, describe something real: the
-# next `up` changes them, or ignores the change.
+# Only these types are edited. Other types, such as a key vault secret, describe real
+# resources: the next `up` updates them or ignores the change.
 _ONLY_IN_STATE = (*state.VIRTUAL_TYPES, _AUTHORITY, _IDENTITY)
 
 
 def find_authority(export: _Export, ca_public_key: str) -> dict[str, Any] | None:
-    """Return the outputs of the authority with this key; None if the program brings it."""
+    """Return the outputs of the SSH CA resource with the given public key.
+
+    Return None if there is no such resource because the program supplies its own CA.
+    """
     for item in state.list_current(export, _AUTHORITY):
         outputs: dict[str, Any] = state.reveal(item["outputs"])
         if outputs["caPublicKey"] == ca_public_key:
@@ -33,7 +37,7 @@ def find_authority(export: _Export, ca_public_key: str) -> dict[str, Any] | None
 
 
 def index_identities(export: _Export, authority: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the outputs of the identities that an authority has signed, by host."""
+    """Return the outputs of the host identities signed by an SSH CA, keyed by host name."""
     entries = state.list_current(export, _IDENTITY)
     identities = [state.reveal(item["outputs"]) for item in entries]
     return {
@@ -44,7 +48,7 @@ def index_identities(export: _Export, authority: Mapping[str, Any]) -> dict[str,
 
 
 def list_foreign_users(export: _Export, authority: Mapping[str, Any]) -> list[str]:
-    """List a program's own resources that have an authority's keys, such as a machine."""
+    """List user-defined resources, such as VMs, that use the SSH CA's key or the shared key."""
     secret = json.dumps(authority["caPrivateKey"])
     names = []
     for item in state.list_entries(export):
@@ -56,7 +60,10 @@ def list_foreign_users(export: _Export, authority: Mapping[str, Any]) -> list[st
 
 
 def begin(export: _Export, old: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the state with new keys for an authority and its hosts."""
+    """Return a copy of the Pulumi state with a new SSH CA, shared key and host keys.
+
+    The old CA public key and shared key are kept until the rotation ends.
+    """
     new = keys.create_authority(old["comment"])
     successor = ssh.make_successor(new["caPublicKey"], old["caPublicKey"])
     new["caPublicKey"] = f"{successor}\n{old['caPublicKey']}"
@@ -70,7 +77,7 @@ def begin(export: _Export, old: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def drop_old_keys(access: ssh.SshAccess[str]) -> ssh.SshAccess[str]:
-    """Return an access that knows only the new authority and the new shared key."""
+    """Return SSH connection settings that use only the new CA and the new shared key."""
     return dataclasses.replace(
         access,
         ca_public_key=access.ca_public_key.splitlines()[0],
@@ -79,7 +86,7 @@ def drop_old_keys(access: ssh.SshAccess[str]) -> ssh.SshAccess[str]:
 
 
 def end(export: _Export, access: ssh.SshAccess[str]) -> dict[str, Any]:
-    """Return the state without the old keys of an access."""
+    """Return a copy of the Pulumi state without the old SSH CA and the old shared key."""
     new = drop_old_keys(access)
     texts = {
         access.ca_public_key: new.ca_public_key,

@@ -1,4 +1,4 @@
-"""Asks once for the passphrase of a stack's secrets, which each `pulumi` would ask for."""
+"""Prompts once for a stack's secrets passphrase, so that each `pulumi` call does not have to."""
 
 import getpass
 import os
@@ -8,11 +8,14 @@ import sys
 _VARIABLE = "PULUMI_CONFIG_PASSPHRASE"
 _FILE_VARIABLE = f"{_VARIABLE}_FILE"
 MISSING = "passphrase must be set"
-"""What Pulumi says if it needs a passphrase, and has no terminal."""
+"""Part of Pulumi's error message when it needs a passphrase but has no terminal."""
 
 
 def ask(stack: str) -> bool:
-    """Ask, and hand the answer to all later commands. False if nobody was asked."""
+    """Prompt for the stack's passphrase and export it for all later `pulumi` calls.
+
+    Return False if a passphrase is already configured or the user cannot be prompted.
+    """
     if os.environ.keys() & {_VARIABLE, _FILE_VARIABLE} or not sys.stderr.isatty():
         return False
     try:
@@ -23,6 +26,6 @@ def ask(stack: str) -> bool:
 
 
 def ask_if_used(stack: str, settings: pathlib.Path) -> None:
-    """Ask if a stack's file of settings says that it has a passphrase."""
+    """Prompt for the passphrase if the stack's settings file shows that it uses one."""
     if settings.exists() and b"\nencryptionsalt:" in b"\n" + settings.read_bytes():
         ask(stack)

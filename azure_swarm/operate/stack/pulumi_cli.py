@@ -1,4 +1,4 @@
-"""The `pulumi` on PATH, called for one stack, and the locks of its state backend."""
+"""Runs the Pulumi CLI for one stack, and removes stale locks from a local state backend."""
 
 import contextlib
 import dataclasses
@@ -33,7 +33,7 @@ _COLOR = re.compile(r"<\{%.*?%\}>")
 
 @dataclasses.dataclass(frozen=True)
 class Error:
-    """An error that a command reported, and the resource it is about."""
+    """An error reported by a Pulumi command, with the URN of the affected resource."""
 
     urn: str
     message: str
@@ -56,7 +56,7 @@ class Change:
 
 @dataclasses.dataclass(frozen=True)
 class Step:
-    """A resource that a command is working on, and its latest message."""
+    """A resource operation that Pulumi has not finished, with its latest status message."""
 
     urn: str
     message: str = ""
@@ -64,9 +64,9 @@ class Step:
 
 @dataclasses.dataclass(frozen=True)
 class Report:
-    """How a command ended: its exit code, its errors, and what it changed.
+    """The result of a Pulumi command: its exit code, errors and resource changes.
 
-    `steps` are those that it has not finished. The times are seconds since 1970.
+    `steps` lists the unfinished operations. `started` and `ended` are Unix timestamps.
     """
 
     code: int
@@ -78,18 +78,18 @@ class Report:
 
 
 class Cli:
-    """`pulumi` as a child process. Every call is about one stack."""
+    """A wrapper that runs `pulumi` subprocesses against one stack."""
 
     def __init__(self, stack: str, project: str = _OURS) -> None:
         self.stack = stack
         self._project = project
 
     def list_stacks(self) -> list[str]:
-        """List the stacks of the project. Raise a `ToolError` with Pulumi's message."""
+        """List the project's stacks, or raise a `ToolError` with Pulumi's error message."""
         return [stack["name"] for stack in self.read("stack", "ls", "--json")]
 
     def open_other(self, stack: str) -> "Cli":
-        """Return the same for another stack of the project."""
+        """Return a CLI wrapper for another stack of the same project."""
         return Cli(stack, self._project)
 
     def run(self, *arguments: str) -> int:
@@ -104,14 +104,17 @@ class Cli:
         return run_attached(self._command(arguments), os.environ, output)
 
     def run_with_report(self, *arguments: str) -> Report:
-        """Like `run`, for a command that changes the stack: report what it did."""
+        """Run a Pulumi command that changes the stack, and report its errors and changes.
+
+        As with `run`, the command is attached to the user's terminal.
+        """
         path = find_event_log(os.environ, self._project, self.stack)
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        # Open it for appending: it may be emptied only once we hold the lock.
+        # Open in append mode, because the log must not be truncated before it is locked.
         with path.open("a") as log:
             try:
-                # The lock says that the run is alive. It is released when this process
-                # ends, in whatever way.
+                # The lock shows that the run is active. It is released however this
+                # process exits.
                 fcntl.flock(log, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError as error:
                 raise operate.ToolError(
@@ -127,8 +130,8 @@ class Cli:
             command = self._command((*arguments, "--event-log", str(path)))
             code = run_attached(command, environment)
 
-            # Drop the debug lines of providers: Docker's provider logs the account that
-            # it pushes with.
+            # Drop the providers' debug lines: the Docker provider logs its registry
+            # credentials.
             text = path.read_text(encoding="utf-8", errors="replace")
             lines = text.splitlines(keepends=True)
             kept = [line for line in lines if '"severity":"debug"' not in line]
@@ -136,9 +139,9 @@ class Cli:
             return read_report(path, code)
 
     def read(self, *arguments: str) -> Any:
-        """Return the JSON that a command prints, or None if there is no such stack.
+        """Run a Pulumi command and return its JSON output, or None if the stack does not exist.
 
-        Raise a `ToolError`.
+        Raise a `ToolError` on any other failure.
         """
         done = self._capture(arguments, "")
         if "no stack named" in done.stderr:
@@ -146,9 +149,9 @@ class Cli:
         return json.loads(self._require_success(done, arguments) or "null")
 
     def read_plan(self) -> Any:
-        """Return the plan of a preview, with its secrets. Raise a `ToolError`."""
+        """Return the plan of `pulumi preview` with secrets decrypted, or raise a `ToolError`."""
         with contextlib.ExitStack() as files:
-            # Either file disappears with this process. macOS has no files in memory.
+            # Both kinds of file disappear when this process exits. macOS has no memfd.
             plan: IO[str]
             if hasattr(os, "memfd_create"):
                 plan = files.enter_context(open(os.memfd_create("plan"), "w+"))
@@ -165,12 +168,12 @@ class Cli:
             return json.load(plan)
 
     def write(self, data: Any, *arguments: str) -> None:
-        """Send JSON to a command. Raise a `ToolError` with Pulumi's message."""
+        """Run a Pulumi command with JSON on stdin, or raise a `ToolError` with its error."""
         self.write_text(json.dumps(data), *arguments)
 
     def write_text(self, text: str, *arguments: str) -> None:
-        """Send text to a command. Raise a `ToolError` with Pulumi's message."""
-        # A state must not be cut off.
+        """Run a Pulumi command with text on stdin, or raise a `ToolError` with its error."""
+        # Defer signals so that a state is never written partially.
         with _postpone(signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             self._require_success(self._capture(arguments, text), arguments)
 
@@ -180,7 +183,7 @@ class Cli:
         data: str,
         files: Sequence[int] = (),
     ) -> subprocess.CompletedProcess[str]:
-        """Run a command, which inherits `files`."""
+        """Run a Pulumi command and capture its output; it inherits the descriptors in `files`."""
         pipe = subprocess.PIPE
         # In its own session, the command gets no signals from the terminal. Only the
         # `terminate` below ends it.
@@ -238,7 +241,7 @@ class Cli:
 
 
 def read_history(pulumi: Cli) -> Iterator[dict[str, Any]]:
-    """Yield the runs that changed a stack, with their settings, the last one first."""
+    """Yield a stack's update history, newest first, including each update's settings."""
     for page in itertools.count(1):
         options = ["--page-size", str(_PAGE_SIZE), "--page", str(page)]
         runs = pulumi.read("stack", "history", "--json", *options) or []
@@ -261,7 +264,7 @@ def find_event_log(
     project: str,
     stack: str,
 ) -> pathlib.Path:
-    """Return the file with the events of the last run that changed a stack from here.
+    """Return the path of the Pulumi event log for a stack's last update from this machine.
 
     Pulumi masks secrets in it.
     """
@@ -281,7 +284,7 @@ def is_running(path: pathlib.Path) -> bool:
 
 
 def read_report(path: pathlib.Path, code: int = 0) -> Report:
-    """Read an event log, also while it is written."""
+    """Parse a Pulumi event log into a report, even while the log is still being written."""
     errors: list[Error] = []
     changes: list[Change] = []
     # The latest message of each resource that is being changed, by URN.
@@ -338,8 +341,9 @@ def run_attached(
 ) -> int:
     """Run a command on the user's terminal and return its exit code.
 
-    `output` takes the place of its stdout. Ctrl-C reaches the command directly. Other
-    signals that end this process end the command first.
+    If `output` is given, stdout is redirected to that file descriptor. Ctrl-C reaches
+    the command directly. SIGTERM and SIGHUP terminate the command first, then this
+    process.
     """
     started: list[subprocess.Popen[bytes]] = []
 
@@ -371,7 +375,7 @@ def _postpone(
     *numbers: signal.Signals,
     pass_on: Callable[[], None] = lambda: None,
 ) -> Iterator[list[int]]:
-    """Let signals wait until the end of the block.
+    """Defer the given signals until the `with` block exits.
 
     Yield the list of the received signals. Call `pass_on` only for the first one: a
     closed terminal and `timeout` may send several at once, and after a second signal
@@ -384,7 +388,7 @@ def _postpone(
         if len(received) == 1:
             pass_on()
 
-    # With `nohup`, the command goes on without a terminal.
+    # Leave ignored signals ignored, so that a command under `nohup` survives a hangup.
     heeded = [
         number for number in numbers if signal.getsignal(number) is not signal.SIG_IGN
     ]

@@ -1,6 +1,7 @@
-"""What Pulumi's state says about a stack. Pure.
+"""Pure functions that query and transform a stack's exported Pulumi state.
 
-An `export` is the JSON of `pulumi stack export`; None if there is no such stack.
+An `export` is the parsed JSON of `pulumi stack export`, or None if the stack does not
+exist.
 """
 
 import copy
@@ -47,15 +48,18 @@ _SECRET = "1b47061264138c4ac30d75fd1eb44270"
 
 @dataclasses.dataclass(frozen=True)
 class DesiredSwarm:
-    """The swarm as the state describes it.
+    """The desired configuration of the swarm, as recorded in the Pulumi state.
 
-    `nodes` has the inputs of its nodes by host, `services` the specs of its services by
-    name, and `disk` the inputs of the `AttachedDisk`. `pool` has the hosts whose
-    interfaces are in a load balancer's pool, and `forwarded` the TCP ports that load
-    balancers send to hosts. `open_ports` are those that our security groups let in from
-    the internet; None without such a group. `automated` has the hosts that help to start
-    jobs and to scale services. `backups` is the state of the `BackupSchedule`.
-    `incomplete` has the services whose last create or update failed.
+    `nodes` maps host names to node inputs, and `services` maps service names to specs.
+    `incomplete` lists the services whose last create or update failed. `automated`
+    lists the hosts that help to start jobs and scale services.
+
+    `pool` lists the hosts in a load balancer's backend pool, and `forwarded` lists the
+    TCP ports that load balancers forward to hosts. `open_ports` lists the ports that
+    azure-swarm's NSGs open to the internet, or is None if there is no such NSG.
+
+    `disk` holds the inputs of the `AttachedDisk`, and `backups` holds the outputs of
+    the `BackupSchedule`.
     """
 
     nodes: Mapping[str, _Inputs] = dataclasses.field(default_factory=dict)
@@ -84,15 +88,16 @@ class DesiredSwarm:
 
     @property
     def targets(self) -> Sequence[str]:
-        """List the hosts that get requests from outside.
+        """List the hosts that receive external traffic.
 
-        Behind a load balancer that is not ours, these are taken to be the workers.
+        If azure-swarm does not manage the load balancer, assume the workers, or the
+        managers if there are no workers.
         """
         return self.pool or self.workers or self.managers
 
     @property
     def published_ports(self) -> list[int]:
-        """List the TCP ports that the services publish, except those that stay closed."""
+        """List the services' published TCP ports, excluding ports closed to external traffic."""
         published = set()
         for spec in self.services.values():
             ports = Service(spec).published
@@ -105,9 +110,9 @@ class DesiredSwarm:
 
 
 def read_swarm(export: _Export | None) -> DesiredSwarm:
-    """Return the nodes and services in a state.
+    """Return the swarm's nodes and services as recorded in a Pulumi state.
 
-    A resource that is being replaced counts as its replacement.
+    For a resource that is being replaced, only the replacement is included.
     """
     nodes = {inputs["host"]: inputs for inputs in _list_inputs(export, _NODE)}
     services = {
@@ -152,7 +157,7 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
 
 
 def _list_pools(export: _Export | None) -> list[tuple[str, str]]:
-    """List the nodes that get traffic, each with the id of the load balancer's pool."""
+    """List a (host name, backend pool ID) pair for each node behind a load balancer."""
     hosts = [inputs["host"] for inputs in _list_inputs(export, _NODE)]
     pools = []
     for interface in _list_inputs(export, _INTERFACE):
@@ -165,7 +170,7 @@ def _list_pools(export: _Export | None) -> list[tuple[str, str]]:
 
 
 def index_forwarded(export: _Export | None) -> dict[tuple[str, int], str]:
-    """Return the parents of the load balancers in front of nodes, by protocol and port."""
+    """Map each (protocol, port) forwarded to nodes to the URN of its load balancer's parent."""
     used = {
         pool.partition("/backendaddresspools/")[0] for _, pool in _list_pools(export)
     }
@@ -180,13 +185,13 @@ def index_forwarded(export: _Export | None) -> dict[tuple[str, int], str]:
 
 
 def list_hosts(export: _Export | None) -> list[str]:
-    """List all hosts by name, also those that have not joined the swarm yet."""
+    """List all host names, including hosts that have not joined the swarm yet."""
     resources = _list_inputs(export, _NODE) + _list_inputs(export, _READY)
     return sorted({inputs["host"] for inputs in resources})
 
 
 def list_operator_keys(export: _Export | None) -> set[str]:
-    """List the public keys with which people may log in."""
+    """List the operators' SSH public keys that are authorized on the hosts."""
     keys = set()
     for inputs in _list_inputs(export, _OPERATORS):
         for own in inputs["operators"].values():
@@ -195,14 +200,14 @@ def list_operator_keys(export: _Export | None) -> set[str]:
 
 
 def is_ours(urn: str) -> bool:
-    """True for one of our components, and for what is in it."""
+    """Return whether a URN identifies an azure-swarm component or a resource inside one."""
     return _COMPONENT in urn.rpartition("::")[0]
 
 
 def is_our_machine(urn: str) -> bool:
-    """True for the virtual machine of a `ContainerHost` or a `JumpHost`.
+    """Return whether a URN identifies the VM that a `ContainerHost` or `JumpHost` created.
 
-    A program may have machines of its own, also as children of our components.
+    User-defined VMs do not count, even if they are children of azure-swarm components.
     """
     types, _, name = urn.rpartition("::")
     has_generation = host_names.strip_generation(name) != name
@@ -218,13 +223,13 @@ def _list_our_machines(export: _Export | None) -> list[dict[str, Any]]:
 
 
 def list_machines(export: _Export | None) -> dict[str, str]:
-    """Return the ids of our virtual machines by name, the jump host among them."""
+    """Return the Azure IDs of azure-swarm's VMs by name, including the jump host."""
     ids = [item["id"] for item in _list_our_machines(export) if item.get("id")]
     return {machine_id.rpartition("/")[2]: machine_id for machine_id in ids}
 
 
 def list_resources(export: _Export | None) -> list[arm.Resource]:
-    """List what is deployed, with its inputs."""
+    """List the deployed resources with their inputs, excluding resources pending deletion."""
     return [
         arm.Resource(
             token=item["type"],
@@ -242,9 +247,10 @@ def find_jump_name(export: _Export | None) -> str:
 
 
 def require_host(name: str, hosts: Iterable[str]) -> str:
-    """Return the host with this name.
+    """Resolve a host name given by the user to the host's full name.
 
-    The generation may be left out, as in drainedHosts. Raise a `ToolError`.
+    The generation suffix may be omitted, as in `drainedHosts`. Raise a `ToolError`
+    unless exactly one host matches.
     """
     known = sorted(hosts)
     matches = [
@@ -264,7 +270,7 @@ def count_deployed(export: _Export | None) -> int:
 
 
 def list_registry_logins(export: _Export | None) -> list[dict[str, str]]:
-    """List the services' registry logins, each once. The export must show secrets."""
+    """List the services' distinct registry credentials from a decrypted state export."""
     unique = {}
     for inputs in _list_inputs(export, _SERVICE):
         if login := reveal(inputs.get("registryAuth")):
@@ -273,7 +279,7 @@ def list_registry_logins(export: _Export | None) -> list[dict[str, str]]:
 
 
 def find_service(export: _Export | None, name: str) -> _Inputs:
-    """Return the inputs of a service, if the state has it. The export must show secrets."""
+    """Return a service's inputs from a decrypted state export, or an empty dict if not found."""
     for inputs in _list_inputs(export, _SERVICE):
         if inputs["name"] == name:
             return dict(reveal(inputs))
@@ -281,7 +287,10 @@ def find_service(export: _Export | None, name: str) -> _Inputs:
 
 
 def find_pull_login(export: _Export | None, image: str) -> dict[str, str] | None:
-    """Return the services' login for the registry of an image. The export must show secrets."""
+    """Return the credentials that services use to pull from an image's registry, or None.
+
+    The state export must include decrypted secrets.
+    """
     for inputs in map(reveal, _list_inputs(export, _SERVICE)):
         registry = names.get_registry(Service(inputs["spec"]).image)
         if registry == names.get_registry(image) and inputs.get("registryAuth"):
@@ -290,9 +299,10 @@ def find_pull_login(export: _Export | None, image: str) -> dict[str, str] | None
 
 
 def find_push_login(export: _Export | None) -> dict[str, str] | None:
-    """Return the account that pushes images, in the format of the Engine API.
+    """Return the registry credentials for pushing images, in Docker Engine API format.
 
-    The export must show secrets. A program's own Docker provider does not count.
+    The state export must include decrypted secrets. User-defined Docker providers are
+    ignored.
     """
     for item in list_current(export, _DOCKER):
         if not is_ours(item["urn"]):
@@ -309,9 +319,9 @@ def find_push_login(export: _Export | None) -> dict[str, str] | None:
 
 
 def list_forwards(export: _Export) -> dict[str, str]:
-    """Return the local addresses that the provider forwards during an `up`.
+    """Return the port forwards that the swarm provider opens during `up`.
 
-    Each maps to the port of a host behind it.
+    The result maps each local endpoint to its target host and port.
     """
     forwards: dict[str, str] = {}
     for config in _list_providers(export):
@@ -320,14 +330,14 @@ def list_forwards(export: _Export) -> dict[str, str]:
 
 
 def find_unlock_key(export: _Export | None) -> str:
-    """Return the unlock key from an export that shows secrets; empty without autolock."""
+    """Return the swarm's unlock key from a decrypted state export; empty if autolock is off."""
     for item in list_current(export, _SWARM):
         return reveal(item.get("outputs") or {}).get("unlockKey") or ""
     return ""
 
 
 def find_access(export: _Export | None) -> ssh.SshAccess[str] | None:
-    """Return the provider's connection settings from an export that shows secrets.
+    """Return the swarm provider's SSH connection settings from a decrypted state export.
 
     This also works after a failed up, which leaves no outputs.
     """
@@ -342,9 +352,10 @@ def find_access(export: _Export | None) -> ssh.SshAccess[str] | None:
 
 
 def _find_connection(export: _Export | None) -> dict[str, Any]:
-    """Return the inputs of the provider that connects to the swarm; empty without one.
+    """Return the inputs of the provider instance that connects to the swarm, or an empty dict.
 
-    The others connect to nothing, or to a registry, which may be another stack's.
+    Other instances either make no connections or connect to a registry host, which may
+    belong to another stack.
     """
     for inputs in _list_inputs(export, _PROVIDER):
         if inputs.get("user") and not inputs.get("forwards"):
@@ -353,9 +364,10 @@ def _find_connection(export: _Export | None) -> dict[str, Any]:
 
 
 def _list_providers(export: _Export | None) -> list[dict[str, Any]]:
-    """List the inputs of the swarm's provider, and of that for the registry's host.
+    """List the inputs of the providers that connect to this stack's swarm or registry host.
 
-    Leave out those for another stack, which may have a host of the same name.
+    Providers for other stacks are excluded, because host names can repeat across
+    stacks.
     """
     authority = _find_connection(export).get("caPublicKey")
     configs = map(reveal, _list_inputs(export, _PROVIDER))
@@ -368,19 +380,19 @@ def list_protected(export: _Export | None) -> list[str]:
 
 
 def find_disk(export: _Export | None) -> dict[str, Any] | None:
-    """Return the inputs of the `AttachedDisk`, or None if there is none.
+    """Return the inputs of the `AttachedDisk` resource, or None if there is no data disk.
 
-    They say which disk has the volumes, and where it is.
+    The inputs identify the data disk and the host that it is attached to.
     """
     return next(iter(_list_inputs(export, _DISK)), None)
 
 
 def list_protected_machines(export: _Export | None) -> list[str]:
-    """List the URNs of the storage hosts that are protected for their volumes.
+    """List the URNs of the storage host VMs that azure-swarm protected because of their volumes.
 
-    Without a disk for volumes, these are on the machine's own disk. The program
-    protects it again if it still has the only copy of something. The protection of
-    another machine, or of a whole component, is the user's own.
+    Without a data disk, volumes are stored on the VM's own disk. The program protects
+    such a VM again if it still holds the only copy of any data. Protection on any other
+    VM, or on a whole component, was set by the user and is not listed.
     """
     storage_hosts = set()
     for swarm in _list_inputs(export, _SWARM):
@@ -398,10 +410,10 @@ def list_protected_machines(export: _Export | None) -> list[str]:
 
 
 def drop_back_references(export: _Export) -> dict[str, Any]:
-    """Return the state without the inputs that Azure fills itself, and without doors.
+    """Return a copy of the state without Azure-populated inputs and temporary firewall rules.
 
-    A refresh finds them, and the program does not have them, so the next preview would
-    show them as deleted.
+    A refresh adds both to the state. The program does not declare them, so the next
+    preview would show them as deleted.
     """
     result = copy.deepcopy(dict(export))
     for resource in list_entries(result):
@@ -416,7 +428,7 @@ def drop_back_references(export: _Export) -> dict[str, Any]:
 
 
 def _drop(value: Any, path: list[str]) -> Any:
-    """Return a value without the part at a path. In a list, drop it from each item."""
+    """Return a nested value without the key at `path`, applying the path to each item of a list."""
     if isinstance(value, list):
         return [_drop(item, path) for item in value]
     key, *rest = path
@@ -446,7 +458,7 @@ def _deployment(export: _Export | None) -> Mapping[str, Any]:
 
 
 def list_entries(export: _Export | None) -> list[dict[str, Any]]:
-    """List the resources as the state has them."""
+    """List the raw resource entries in an exported Pulumi state."""
     return _deployment(export).get("resources") or []
 
 
@@ -457,17 +469,17 @@ def list_creating(export: _Export | None) -> list[dict[str, Any]]:
 
 
 def get_name(urn: str) -> str:
-    """Return the name of a resource."""
+    """Return the resource name at the end of a Pulumi URN."""
     return urn.rpartition("::")[2]
 
 
 def get_provider(resource: Mapping[str, Any]) -> str:
-    """Return the URN of a resource's provider, which the state has with an id."""
+    """Return the URN of a resource's provider, without the ID that the state appends to it."""
     return str(resource.get("provider", "").rpartition("::")[0])
 
 
 def list_ours(export: _Export | None, *kinds: str) -> list[dict[str, Any]]:
-    """List our components of some kinds, such as Ingress."""
+    """List the state entries of azure-swarm components of the given kinds, such as `Ingress`."""
     types = [f"{_COMPONENT}{kind}" for kind in kinds]
     return [item for item in list_entries(export) if item["type"] in types]
 
@@ -483,12 +495,15 @@ def _list_inputs(export: _Export | None, kind: str) -> list[dict[str, Any]]:
 
 
 def make_secret(value: Any) -> dict[str, str]:
-    """Return a value as one secret, in the form that a state uses."""
+    """Wrap a whole value as a single secret, in the format of a decrypted Pulumi state."""
     return {_KIND: _SECRET, "plaintext": json.dumps(reveal(value))}
 
 
 def reveal(value: Any) -> Any:
-    """Return a value with its secrets in plain text, if the export shows them."""
+    """Replace each decrypted Pulumi secret in a value with its plaintext.
+
+    Secrets that are still encrypted are left unchanged.
+    """
     return _replace_secrets(value, _open_secret)
 
 
@@ -497,24 +512,24 @@ def _open_secret(secret: Mapping[str, str]) -> Any:
 
 
 def list_secret_texts(value: Any) -> list[str]:
-    """List the texts in a value that are secret by themselves."""
+    """List the strings in a nested value that are individually marked as Pulumi secrets."""
     found: list[Any] = []
     _replace_secrets(value, lambda secret: found.append(_open_secret(secret)))
     return [text for text in found if isinstance(text, str)]
 
 
 def conceal(value: Any) -> Any:
-    """Return a value with "[secret]" for each secret, as `pulumi stack output` has it."""
+    """Replace each secret in a value with "[secret]", as `pulumi stack output` does."""
     return _replace_secrets(value, lambda _secret: "[secret]")
 
 
 def drop_plaintext(value: Any) -> Any:
-    """Return a state as an export without secrets has it."""
+    """Return a copy of a decrypted Pulumi state with the plaintext of every secret removed."""
     return _replace_secrets(value, lambda _secret: {_KIND: _SECRET})
 
 
 def replace_texts(value: Any, texts: Mapping[str, str]) -> Any:
-    """Return a value with other texts in place of these, also in the secrets it shows."""
+    """Replace whole strings in a nested value using the `texts` map, even in decrypted secrets."""
     if isinstance(value, str):
         return texts.get(value, value)
     if isinstance(value, list):

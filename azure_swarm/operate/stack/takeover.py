@@ -1,27 +1,28 @@
-"""Brings a state up to date with what exists. Pure.
+"""Pure functions that reconcile a Pulumi state with the resources that actually exist.
 
-A state is behind after an interrupted run, or when it is older than the environment.
+A state is out of date after an interrupted run, or when it is older than the
+environment.
 
-Pending operations: a run that was killed may have created, changed or deleted the
-resources that it was working on. `mark_unconfirmed` marks them, and a refresh of these
-resources alone finds out. Azure resources have derived names, so the ids of those that
-were being created are known: they are added, and the refresh removes those that do not
-exist. `restore_inputs` then undoes what the refresh did to their inputs: Azure does not
-return all inputs, and adds defaults that nobody set. The swarm provider finds objects
-by name, in place of an id. If a resource was being replaced, the object for its
-replacement gets an entry of its own: the next update uses the object, or deletes it.
+Interrupted runs: a killed run may have created, changed or deleted the resources in its
+pending operations. `mark_unconfirmed` marks these resources, and a targeted refresh
+determines what happened. Azure resource names are deterministic, so the IDs of pending
+creations are known. They are added to the state, and the refresh removes any that do
+not exist. `restore_inputs` then reverts the refresh's changes to their inputs, because
+Azure omits some inputs and adds defaults. The swarm provider looks up objects by name
+instead of ID. If a swarm object was being replaced, its replacement is added as a
+separate entry, and the next update uses or deletes that object.
 
-A state that is older than the environment lacks resources that exist. Azure refuses to
-create them again, so `add_existing` lists them as if their creation had been
-interrupted.
+Old states: a state that is older than the environment is missing existing resources.
+Azure refuses to create them again, so `add_existing` records them as interrupted
+creations.
 
-One real thing has one entry: Pulumi deletes what it finds under a URN that the program
-no longer declares, also if another URN has the same id. And a resource group that the
-state does not have may be a colleague's. DNS records are in a zone that many share: there,
-only its mark tells whose a record is.
+Ownership: each real resource must have only one entry. Pulumi deletes a resource whose
+URN the program no longer declares, even if another URN has the same ID. A resource
+group that is not in the state may belong to a colleague. DNS zones are shared, so only
+a record's ownership marker identifies its owner.
 
-`pulumi refresh --import-pending-creates` should do this; the engine of 3.258 drops such
-entries without checking.
+`pulumi refresh --import-pending-creates` should handle interrupted runs, but Pulumi
+3.258 drops such entries without checking them.
 """
 
 import copy
@@ -57,8 +58,8 @@ _GOALS = (
     "dependencies",
     "propertyDependencies",
 )
-# Our mark on a resource that an interrupted run was working on. A refresh rewrites the
-# outputs, and so removes it.
+# An output that marks a resource that an interrupted run was working on. A refresh
+# removes the marker by rewriting the outputs.
 _UNCONFIRMED = "__unconfirmed"
 _CREATED = "created"
 _CHANGED = "changed"
@@ -70,20 +71,20 @@ _TEXTS = (
     "swarm:index:FixedOutput",
     "swarm:index:ServerCertificate",
 )
-# An entry of our own, which a refresh leaves alone. It has the inputs of the resources
-# that were being created, by URN.
+# The type of a bookkeeping entry that a refresh does not modify. It stores the inputs
+# of the resources that were being created, by URN.
 _SENT = "azure-swarm:operate:SentInputs"
 
 
 def was_interrupted(export: Mapping[str, Any]) -> bool:
-    """True if a run was interrupted while it changed or checked resources."""
+    """Return whether a Pulumi state shows an interrupted update or an unfinished repair."""
     deployment = export.get("deployment") or {}
     is_marked = list_unconfirmed(export) or _find_sent(state.list_entries(export))
     return bool(deployment.get("pending_operations") or is_marked)
 
 
 def list_unconfirmed(export: Mapping[str, Any]) -> list[str]:
-    """List the URNs of the resources that a refresh must check."""
+    """List the URNs of the resources that must be refreshed after an interrupted run."""
     resources = state.list_entries(export)
     sent = _find_sent(resources)
     urns = []
@@ -106,7 +107,7 @@ def index_new_records(
     export: Mapping[str, Any],
     subscription: str | None,
 ) -> dict[str, str]:
-    """Return the marks of the DNS records that are being created, by id."""
+    """Return the ownership markers of the DNS records pending creation, keyed by record ID."""
     records = _index_new(catalogue.RECORD, export, subscription)
     return {id_: _get_mark(record) for id_, record in records.items()}
 
@@ -127,7 +128,7 @@ def _index_new(
 
 
 def _get_mark(record: _Resource) -> str:
-    """Return the mark that the program gives a DNS record; empty if it gives none."""
+    """Return the ownership marker in a DNS record's metadata, or an empty string."""
     metadata = record["inputs"].get("metadata") or {}
     return str(metadata.get(catalogue.RECORD_MARK, ""))
 
@@ -137,9 +138,10 @@ def mark_unconfirmed(
     subscription: str | None,
     foreign: Collection[str] = (),
 ) -> dict[str, Any]:
-    """Return the state with marks on resources in place of its pending operations.
+    """Return a copy of the state with pending operations turned into resources to refresh.
 
-    `foreign` lists ids that were being created and belong to somebody else.
+    `foreign` lists the IDs of pending creations that belong to another owner. They are
+    not added to the state.
     """
     result = copy.deepcopy(dict(export))
     deployment = result["deployment"]
@@ -171,11 +173,12 @@ def mark_unconfirmed(
         if existing is None:
             resources.append(created)
         elif existing.get("pendingReplacement"):
-            # Pulumi has deleted the old resource, and its entry only keeps the place.
+            # Pulumi has deleted the old resource, and its entry is only a placeholder.
             existing.clear()
             existing.update(created)
         elif resource["type"] in _NAME_INPUTS:
-            # A replacement has the URN of the object that it replaces: find a free one.
+            # A replacement shares the URN of the object that it replaces, so pick an
+            # unused URN.
             while created["urn"] in known:
                 created["urn"] += "-interrupted"
             resources.append(created)
@@ -217,16 +220,17 @@ def _keep_sent(resources: list[_Resource]) -> None:
 
 
 def _find_sent(resources: Iterable[_Resource]) -> dict[str, Any]:
-    """Return the inputs that `_keep_sent` has saved, by URN."""
+    """Return the saved original inputs of the resources whose creation was interrupted, by URN."""
     saved = (item["outputs"] for item in resources if item["type"] == _SENT)
     return next(saved, {})
 
 
 def _add_managers(resources: list[_Resource]) -> None:
-    """Let the swarm provider also ask the managers that the swarm had before.
+    """Add the swarm's previous managers to the list that the swarm provider connects to.
 
-    The wanted ones may not be managers yet. If no manager answered, a host that was
-    joining would drop out of the state, and its node would outlive its machine.
+    The desired managers may not have been promoted yet. If no manager responded, a
+    joining host would be dropped from the state, and its swarm node would outlive its
+    VM.
     """
     known = _index_urns(resources)
     for resource in resources:
@@ -252,7 +256,7 @@ def _make_id(
         return str(inputs[_NAME_INPUTS[resource["type"]]])
 
     if _get_token(resource) == catalogue.RECORD and not _get_mark(resource):
-        # Nothing would tell it from somebody else's.
+        # Without an ownership marker, the record could belong to someone else.
         return None
 
     subscription = state.find_subscription(export) or subscription
@@ -266,15 +270,15 @@ def _get_token(resource: _Resource) -> str:
 
 
 def _index_urns(resources: Iterable[_Resource]) -> dict[str, _Resource]:
-    """Return the resources by URN, except those that wait to be deleted."""
+    """Return the resources by URN, excluding resources pending deletion."""
     return {item["urn"]: item for item in resources if not item.get("delete")}
 
 
 def _index_ids(resources: Iterable[_Resource]) -> dict[str, _Resource]:
-    """Return the resources that the state owns on Azure, by id in lower case.
+    """Return the Azure resources that the Pulumi state owns, keyed by lowercase ID.
 
-    Azure ignores the case of ids. The state does not own resources that the program
-    only reads, nor those that were deleted to be created again.
+    Azure IDs are case-insensitive. The state does not own resources that the program
+    only reads, or that were deleted and are awaiting replacement.
     """
     owned = {}
     for item in resources:
@@ -287,10 +291,10 @@ def _index_ids(resources: Iterable[_Resource]) -> dict[str, _Resource]:
 
 
 def restore_inputs(export: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a refreshed state with the inputs that were sent.
+    """Return a copy of a refreshed state with the original inputs of interrupted creations.
 
-    If the swarm's managers found an object that the state already had, drop the second
-    entry.
+    If the refresh resolved an entry to a swarm object that is already in the state,
+    drop the duplicate entry.
     """
     result = copy.deepcopy(dict(export))
     resources = result["deployment"]["resources"]
@@ -320,10 +324,11 @@ def add_existing(
     urns: Iterable[str],
     subscription: str | None,
 ) -> dict[str, Any]:
-    """Return the state with pending creations of resources that exist.
+    """Return a copy of the state that lists existing resources as pending creations, for import.
 
-    The plan of a preview has their inputs. Raise a `ToolError` if this state must not
-    take over one of them. Whose a DNS record is, the caller must ask Azure.
+    Their inputs come from `plan`, the result of a Pulumi preview. Raise a `ToolError`
+    if this stack must not import one of them. The caller must check the ownership of
+    DNS records with Azure.
     """
     result = copy.deepcopy(dict(export))
     deployment = result["deployment"]
@@ -355,7 +360,7 @@ def add_existing(
 
         operations.append({"type": "creating", "resource": resource})
         if replaced and not replaced.get("pendingReplacement"):
-            # The next update deletes what the existing resource replaces.
+            # The next update deletes the old resource that the imported resource replaces.
             replaced["delete"] = True
 
     if refusals:
@@ -368,15 +373,15 @@ def forget(
     export: Mapping[str, Any],
     created: Collection[str],
 ) -> dict[str, Any]:
-    """Return the state without the entries that a refused run has `created` only there.
+    """Return a copy of the state without the state-only entries that a rejected update created.
 
-    Components and keys are such entries. If a component that has moved stayed in the
-    state, its alias would not apply to its parts.
+    State-only entries, such as components and keys, have no real resource behind them.
+    If a moved component stayed in the state, its alias would not apply to its children.
     """
     result = copy.deepcopy(dict(export))
     kept: list[_Resource] = []
     needed: set[str] = set()
-    # Go backwards: a resource comes after everything that it needs.
+    # Iterate in reverse, because a resource is listed after all its dependencies.
     for resource in reversed(result["deployment"]["resources"]):
         urn = resource["urn"]
         kind = resource["type"]
@@ -400,7 +405,7 @@ def _find_refusal(
     resource_id: str,
     resources: list[_Resource],
 ) -> str:
-    """Return why the state must not take over a resource on Azure; empty if it may."""
+    """Return the reason why an Azure resource must not be imported, or an empty string."""
     ids = _index_ids(resources)
     if owner := ids.get(resource_id.lower()):
         old, new = _find_move(owner, resource, resources)
@@ -436,9 +441,9 @@ def _find_move(
     new: _Resource,
     resources: list[_Resource],
 ) -> tuple[str, str]:
-    """Return the URNs of the outermost resource that has moved.
+    """Return the old and new URN of the outermost resource that has moved in the program.
 
-    An alias of a component applies to all parts of it.
+    An alias on a component applies to all of its children.
     """
     known = {resource["urn"]: resource for resource in resources}
     old_parent = known.get(old.get("parent", ""))
