@@ -1,1 +1,1 @@
-"""The steps that the commands share which change a stack with Pulumi."""
+"""Steps shared by the commands that change a stack with Pulumi."""

@@ -1,4 +1,7 @@
-"""Repairs Pulumi's state around a run. `stack/takeover.py` computes the new states."""
+"""Repairs the Pulumi state before and after a run.
+
+`stack/takeover.py` computes the repaired states.
+"""
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
@@ -16,11 +19,11 @@ _BUILD = "docker:index/remoteImage:RemoteImage"
 # Docker's wording depends on its image store, and on the other tags that it has.
 _NO_LOCAL_IMAGE = re.compile("does not exist locally|tag does not exist|No such image")
 EXCLUDE_BUILDS = "--exclude=**:RemoteImage::*-build"
-"""Keeps a refresh from dropping the builds that another machine has made."""
+"""A `pulumi refresh` option that keeps images built on another machine in the state."""
 
 
 def resolve_interruption(stack: Stack) -> int:
-    """Find out what an interrupted run did to the resources that it was working on."""
+    """Reconcile the Pulumi state after an interrupted run, and return an exit code."""
     if not takeover.was_interrupted(stack.public.whole_export):
         return 0
     terminal.log(
@@ -31,8 +34,8 @@ def resolve_interruption(stack: Stack) -> int:
     revealed = stack.whole_export
     subscription = stack.cloud.find_subscription(stack.name)
 
-    # A run that was creating its resource group has created nothing in it, so a group
-    # with resources is somebody else's. Nobody shares a sandbox.
+    # A run that was still creating its resource group cannot have put anything in it,
+    # so a non-empty group belongs to someone else. Sandboxes are never shared.
     foreign = []
     if stack.cloud.is_real:
         groups = takeover.list_new_groups(revealed, subscription)
@@ -48,7 +51,7 @@ def confirm_marked(
     export: Mapping[str, Any],
     marked: Mapping[str, Any],
 ) -> int:
-    """Write a state with marked resources, and refresh those to see if they exist."""
+    """Save a state with unconfirmed resources, then refresh them to check whether they exist."""
     stack.replace_state(export, marked)
     if not takeover.was_interrupted(marked):
         return 0
@@ -63,7 +66,7 @@ def confirm_marked(
 
 
 def list_lost_builds(errors: Iterable[pulumi_cli.Error]) -> set[str]:
-    """List the builds whose pushes have found no image.
+    """Return the URNs of the image builds whose push failed because the local image is missing.
 
     An image is pushed again if its push failed or the registry has lost it. It may have
     been built on another machine, such as a CI runner.
@@ -77,7 +80,7 @@ def list_lost_builds(errors: Iterable[pulumi_cli.Error]) -> set[str]:
 
 
 def refresh(stack: Stack, urns: Sequence[str]) -> int:
-    """Refresh these resources and no others."""
+    """Run `pulumi refresh` on only the given resources, and return its exit code."""
     if not urns:
         return 0
     targets = [f"--target={urn}" for urn in urns]

@@ -17,7 +17,8 @@ _CREATED = re.compile(rb"\b(encryptionsalt|encryptedkey):")
 def select_stack(stack: Stack) -> int:
     """Select the stack, and return Pulumi's exit code.
 
-    A missing stack is created; on Azure only with consent. Raise a `ToolError`.
+    A missing stack is created. On Azure this needs confirmation, and a `ToolError` is
+    raised if the creation is refused.
     """
     if stack.cloud.is_real and _find_state(stack) is None:
         _confirm_creation(stack)
@@ -25,7 +26,7 @@ def select_stack(stack: Stack) -> int:
     if code == 0 and stack.cloud.is_real:
         passphrase.ask_if_used(stack.name, stack.cloud.find_settings_file(stack.name))
 
-    # A killed run leaves its lock, and no other run may start.
+    # A killed run leaves its lock behind, which blocks all later runs.
     if code == 0 and not stack.cloud.is_real:
         locks = pulumi_cli.find_lock_folder(os.environ, stack.project.name, stack.name)
         if pulumi_cli.remove_stale_locks(locks):
@@ -34,16 +35,17 @@ def select_stack(stack: Stack) -> int:
 
 
 def choose_unattended_options(stack: Stack) -> list[str]:
-    """Return the options of `pulumi up` or `destroy` for a run that asks nothing."""
+    """Return the options for a non-interactive `pulumi up` or `pulumi destroy`."""
     if state.list_protected(stack.public.whole_export):
-        # If a protected resource would go, the preview fails before anything changes.
+        # Keep the preview: it fails before any change if a protected resource would be
+        # deleted.
         return ["--yes"]
     # Without protected resources, the preview only takes time.
     return ["--yes", "--skip-preview"]
 
 
 def record_backend(stack: Stack) -> None:
-    """Let other clones find the state of a stack that exists on Azure."""
+    """Record an Azure stack's state backend in the project, so other clones can find the state."""
     # Invalid settings must not fail a command that has already succeeded.
     with contextlib.suppress(operate.ToolError):
         if stack.cloud.is_real and stack.defaults.guards_backend:
