@@ -1,6 +1,7 @@
-"""Hands the command line to the version of azure-swarm that the project pins.
+"""Delegates the command line to the azure-swarm version that the project pins.
 
-Two processes may run before the help appears, so each imports only its own part.
+Two processes may run before the help appears, so each imports only the modules it
+needs.
 """
 
 import locale
@@ -13,7 +14,7 @@ from azure_swarm import hints, operate
 from azure_swarm.operate import terminal
 
 _CALLED_AS = "AZURE_SWARM_CALLED_AS"
-# These must answer at once, so they take the version that is there.
+# These must respond immediately, so they skip installing the pinned version.
 _QUICK = {"-h", "--help", "--version", "completion", "names"}
 
 
@@ -35,7 +36,7 @@ def main(program: str = hints.SCRIPT) -> int:
 
 
 def _hand_over(program: str, arguments: Sequence[str]) -> None:
-    """Replace this process by that of the right Python, unless it is the right one."""
+    """Re-execute the command with the project's pinned version or in UTF-8 mode, if necessary."""
     from azure_swarm.cli import pins
     from azure_swarm.operate import projects
 
@@ -45,7 +46,7 @@ def _hand_over(program: str, arguments: Sequence[str]) -> None:
         project = projects.find(pathlib.Path.cwd())
         environment = pins.find_environment(project)
     except operate.ToolError:
-        # A command that needs a project says so.
+        # Commands that need a project report this error later.
         environment = None
 
     if environment and arguments[:1] != ["init"]:
@@ -57,9 +58,9 @@ def _hand_over(program: str, arguments: Sequence[str]) -> None:
         if package and package.parent == project.folder:
             variables["PYTHONPATH"] = str(project.folder)
 
-    # Python would read UTF-8 in the encoding of the user's locale.
+    # Without UTF-8 mode, Python would decode UTF-8 files using the locale's encoding.
     if not python and not sys.flags.utf8_mode and locale.getencoding() != "UTF-8":
         os.execve(sys.executable, sys.orig_argv, variables)
     if python:
-        # With -P, the application's own modules cannot hide ours.
+        # With -P, the application's modules cannot shadow azure-swarm's.
         os.execve(python, [python, "-P", "-m", "azure_swarm", *arguments], variables)

@@ -1,6 +1,6 @@
-"""Runs one command, and turns what goes wrong into a sentence and an exit code.
+"""Runs one command and converts failures into an error message and an exit code.
 
-What the help does not need is imported after it.
+Modules that `--help` does not need are imported lazily.
 """
 
 import dataclasses
@@ -21,25 +21,28 @@ from azure_swarm.operate import terminal
 
 @dataclasses.dataclass(frozen=True)
 class Caller:
-    """How the user has called us. Only the older names in a checkout need more than `program`."""
+    """Describes how the CLI was invoked.
+
+    Only the legacy entry points in a source checkout set fields other than `program`.
+    """
 
     program: str
     hint_program: str = ""
-    """What hints begin with, if not with `program`."""
+    """The program name to use in suggested commands, if it differs from `program`."""
     folder: pathlib.Path | None = None
-    """The project; by default the one of the working folder."""
+    """The project's folder; by default the project is found from the working directory."""
     names: Mapping[str, str] | None = None
-    """The commands by the words that call them; by default all."""
+    """Maps each accepted command word to a command name; by default all commands are accepted."""
     choose_cloud: Callable[[commands.Command], str] = lambda _command: ""
-    """Returns the cloud of a command without `--cloud`; empty for the default."""
+    """Returns the cloud to use when `--cloud` is omitted, or an empty string for the default."""
 
 
 def main(arguments: Sequence[str], caller: Caller) -> int:
     """Run one command and return its exit code.
 
-    1 means a problem or an error, which `--json` prints as `{"error": ...}`; 2 an
-    unknown command or option; 130 that the user pressed Ctrl-C. More than 128 stands
-    for a signal.
+    Exit code 1 means a problem or an error, which `--json` prints as `{"error": ...}`.
+    Code 2 means an unknown command or option. Codes above 128 indicate a signal, such
+    as 130 for Ctrl-C.
     """
     names = caller.names or {name: name for name in commands.list_names()}
     word, *rest = arguments or ["--help"]
@@ -76,7 +79,7 @@ def main(arguments: Sequence[str], caller: Caller) -> int:
         EOFError,
     ) as error:
         if isinstance(error, BrokenPipeError) and _lost_reader():
-            # Otherwise Python would report at exit what it could not write.
+            # Otherwise Python would report the failed write again at exit.
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
             return 0
         return terminal.report(error, as_json=bool(options.get("as_json")))
@@ -104,7 +107,10 @@ def _run(name: str, options: dict[str, Any], caller: Caller) -> int:
 
 
 def _describe_origin() -> str:
-    """Return the commit that this was installed from: many have the same number."""
+    """Return the installed Git commit as a suffix for `--version`, or an empty string.
+
+    Many commits share the same version number.
+    """
     packages = pathlib.Path(azure_swarm.__file__).parents[1]
     for file in packages.glob("azure_swarm*.dist-info/direct_url.json"):
         if commit := json.loads(file.read_bytes()).get("vcs_info", {}).get("commit_id"):
@@ -113,16 +119,17 @@ def _describe_origin() -> str:
 
 
 def _lost_reader() -> bool:
-    """True if the reader of the output has seen enough, as in `logs | head`."""
+    """Return whether the reader of stdout has closed the pipe, as in `logs | head`."""
     poll = select.poll()
     poll.register(sys.stdout, 0)
     return any(event & select.POLLERR for _, event in poll.poll(0))
 
 
 def _end_on_signals() -> None:
-    """Let a closed terminal and `timeout` end this process as an error does.
+    """Turn SIGHUP and SIGTERM into `SystemExit`, so that cleanup code runs.
 
-    So it leaves nothing behind. With `nohup`, it goes on without a terminal.
+    A closed terminal and `timeout` send these signals. Under `nohup`, SIGHUP stays
+    ignored.
     """
     for ending in (signal.SIGHUP, signal.SIGTERM):
         if signal.getsignal(ending) is signal.SIG_DFL:

@@ -1,4 +1,4 @@
-"""Reads a command line, and writes the help. It imports no command, so it is quick."""
+"""Parses the command line and generates the help, without the cost of importing any command."""
 
 import argparse
 import difflib
@@ -10,7 +10,7 @@ from typing import Any
 
 from azure_swarm.cli import commands
 
-# Under their headings, these come before the others.
+# These commands are listed first in their section of the help.
 _FIRST = ("init", "up", "status")
 _HEAD = """\
 usage: {program} COMMAND [-s STACK] [--cloud azure] [OPTIONS]
@@ -31,7 +31,10 @@ _EXAMPLES = """\
 
 
 def make_help(program: str, names: Mapping[str, str]) -> str:
-    """Return the help of all commands. `names` has each under the word that calls it."""
+    """Return the top-level help text that lists the commands.
+
+    `names` maps the word that the user types to the command's name.
+    """
     sections: dict[str, str] = {}
     for word, summary, command in summarize(names):
         row = f"    {word:<16}{summary}\n"
@@ -44,7 +47,7 @@ def make_help(program: str, names: Mapping[str, str]) -> str:
 
 
 def summarize(names: Mapping[str, str]) -> list[tuple[str, str, commands.Command]]:
-    """List the word, the summary and the declaration of commands, in the help's order."""
+    """List each command's name, one-line summary and declaration, in the order of the help."""
     rows = []
     for word in sorted(names, key=lambda word: word not in _FIRST):
         docstring, command = commands.describe(names[word])
@@ -61,7 +64,7 @@ def _emphasize(heading: str) -> str:
 
 
 def explain_unknown(program: str, word: str, names: Mapping[str, str]) -> str:
-    """Return the sentence for a first word that is no command."""
+    """Return the error message for an unknown command, suggesting a close match if there is one."""
     sentence = f"The first word must be a command; got '{word}'"
     if guesses := difflib.get_close_matches(word, names, n=1):
         return f"{sentence}: did you mean {guesses[0]}?"
@@ -69,11 +72,14 @@ def explain_unknown(program: str, word: str, names: Mapping[str, str]) -> str:
 
 
 def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str, Any]:
-    """Return the options of a command by parameter. Exit for `--help` and mistakes."""
+    """Parse a command's arguments into keyword arguments for its `run` function.
+
+    Exit the process on `--help` or a usage error.
+    """
     docstring, command = commands.describe(name)
     description, _, examples = docstring.partition("\n\nExamples:")
     examples = examples.replace("    azure-swarm", f"  {program}")
-    # After a word for another program, the help is that program's.
+    # A command that wraps another program forwards `--help` unless it is the first argument.
     hands_on = command.words and not command.options
     parser = argparse.ArgumentParser(
         prog=f"{program} {word}",
@@ -105,6 +111,6 @@ def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str,
     if unknown:
         parser.error(f"unrecognized arguments: {shlex.join(unknown)}")
     if words := rest[1:]:
-        # One word is a line for a shell, as in `-- 'ls | wc'`.
+        # A single argument is treated as a shell command line, as in `-- 'ls | wc'`.
         options["cmd"] = words[0] if len(words) == 1 else shlex.join(words)
     return options

@@ -1,6 +1,7 @@
-"""The version of azure-swarm that a project pins, in the project's virtual environment.
+"""Installs and locates the pinned azure-swarm version in a project's virtual environment.
 
-So everybody in a team runs the same commands, and they fit the program.
+Pinning ensures that a whole team runs the same CLI version, matching the Pulumi
+program.
 """
 
 import fcntl
@@ -30,10 +31,13 @@ def find_other_package(
     project: projects.Project,
     environment: pathlib.Path,
 ) -> pathlib.Path | None:
-    """Return the project's own azure_swarm, if it has a command and is not this one."""
+    """Return the path of the project's own `azure_swarm` package, if it should run instead.
+
+    Return None if that package is missing, has no CLI, or is the one already running.
+    """
     if not (environment / "bin/python").exists():
         return None
-    # A fork has it in its own folder.
+    # In a fork of azure-swarm, the package is in the project folder itself.
     for place in (project.folder, *environment.glob("lib/*/site-packages")):
         package = place / _PACKAGE.name
         if (package / "__main__.py").exists():
@@ -44,7 +48,8 @@ def find_other_package(
 def install(project: projects.Project, environment: pathlib.Path) -> bool:
     """Install requirements.txt if it pins azure-swarm, and has changed since last time.
 
-    Return whether anything was installed. Raise a `ToolError`.
+    Return whether anything was installed. Raise a `ToolError` if the installation
+    fails.
     """
     requirements = project.folder / "requirements.txt"
     if not requirements.is_file():
@@ -67,19 +72,21 @@ def install(project: projects.Project, environment: pathlib.Path) -> bool:
                 link.unlink()
             _run(project, sys.executable, "-m", "venv", str(environment))
         if stamp.exists():
-            # If the new version cannot be had, the old one must stay usable.
+            # Do a dry run first, so the old version stays usable if the new one is
+            # unavailable.
             _run(project, *pip, "install", "--dry-run", "-r", requirements.name)
             stamp.unlink()
-        # pip takes another commit with the same number for the one that it has.
+        # pip treats a different commit with the same version number as already installed.
         _run(project, *pip, "uninstall", "--yes", pin[1].decode())
-        # Compiling the SDK of Azure would double the time, and little of it is used.
+        # Byte-compiling the mostly unused Azure SDK would double the installation time.
         _run(project, *pip, "install", "--no-compile", "-r", requirements.name)
         stamp.write_text(_hash(text, python))
         return True
 
 
 def _hash(requirements: bytes, python: pathlib.Path) -> str:
-    # An upgrade of the system replaces the Python that the packages are for.
+    # Include the interpreter's path, because a system upgrade can replace the Python
+    # version that the packages were installed for.
     return hashlib.sha256(requirements + bytes(python.resolve())).hexdigest()
 
 

@@ -1,4 +1,4 @@
-"""Runs a command on a stack, after all that must happen first."""
+"""Prepares the environment and checks prerequisites, then runs a command on a stack."""
 
 import contextlib
 import os
@@ -16,7 +16,7 @@ from azure_swarm.operate.stacks import Stack
 
 
 def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
-    """Enter the cloud, install what is missing, and run a command with its options."""
+    """Set up the selected cloud's environment, install missing tools, and run a command."""
     module = commands.load(name)
     command: commands.Command = module.COMMAND
     stack_name = _require_name(options.pop("stack"))
@@ -71,10 +71,14 @@ def _admit(
     command: commands.Command,
     source: str,
 ) -> contextlib.AbstractContextManager[None]:
-    """Let an address reach what a command needs, also of the stack that has its images."""
+    """Return a context manager that temporarily allows an IP address through the firewalls.
+
+    Only the firewalls that the command needs are opened. These may include the
+    firewalls of the stack that images are promoted from.
+    """
     admission.require_address(stack, address)
     if command.subject in (commands.Subject.LOOK, commands.Subject.ENTER):
-        # A registry's firewall takes minutes to open.
+        # These commands skip the registry's firewall, which takes minutes to open.
         return admission.admit([stack], address, doors.GROUP)
 
     stacks = [stack]
@@ -86,7 +90,10 @@ def _admit(
 
 
 def _require_readable_secrets(stack: Stack) -> None:
-    """Explain secrets that were encrypted elsewhere. Pulumi only names its cipher."""
+    """Raise an explanatory `ToolError` if a secret setting was encrypted with a different key.
+
+    Pulumi's own error only mentions the cipher.
+    """
     file = stack.project.find_settings_file(stack.name)
     if not file.exists() or b"secure:" not in file.read_bytes():
         return
@@ -102,7 +109,10 @@ def _require_readable_secrets(stack: Stack) -> None:
 
 
 def _require_name(stack: str) -> str:
-    """Refuse what is no stack's name. It becomes a part of the names of files."""
+    """Return the stack name if it is valid, or raise an `OptionError`.
+
+    The name is used in file names.
+    """
     if re.fullmatch(r"\w[\w.-]*", stack, re.ASCII):
         return stack
     expected = "a name, such as prod"

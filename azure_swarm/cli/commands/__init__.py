@@ -36,7 +36,7 @@ class Subject(enum.StrEnum):
 
 
 class Scope(enum.Enum):
-    """What `run` gets before the options."""
+    """The first argument of a command's `run` function: nothing, the project, or the stack."""
 
     NOTHING = enum.auto()
     PROJECT = enum.auto()
@@ -51,17 +51,17 @@ class Option:
     help: str
     default: str = ""
     parameter: str | None = None
-    """The parameter of `run`, if it has another name than the flag."""
+    """The name of the `run` function's parameter, if it differs from the flag's name."""
     is_positional: bool = False
-    """Whether the flag may be left out, as in `ssh worker-0`."""
+    """Whether the value may also be given positionally, as in `ssh worker-0`."""
 
     @property
     def variable(self) -> str:
-        """The name of the option in make."""
+        """The make variable for this option, such as HOST for `--host`."""
         return self.flag.removeprefix("--").upper().replace("-", "_")
 
     def add_to(self, parser: argparse.ArgumentParser) -> None:
-        """Let a parser accept the option."""
+        """Add this option to an argument parser."""
         parameter = self.parameter or self.variable.lower()
         flags = [self.flag, "-s"] if self.flag == "--stack" else [self.flag]
         parser.add_argument(
@@ -85,7 +85,7 @@ class Switch(Option):
     """An option that is on or off: `--force`, or FORCE=1."""
 
     def add_to(self, parser: argparse.ArgumentParser) -> None:
-        """Let a parser accept the switch."""
+        """Add this boolean flag to an argument parser."""
         parser.add_argument(
             self.flag,
             dest=self.parameter,
@@ -113,26 +113,31 @@ _YES = Switch("--yes", "answer every question with yes")
 
 @dataclasses.dataclass(frozen=True)
 class Command:
-    """The options of a command, and what must happen before it runs."""
+    """The declaration of a command's options and prerequisites."""
 
     subject: Subject
     options: Sequence[Option] = ()
     scope: Scope = Scope.STACK
     words: str = ""
-    """The name of further words in the help, if `run` takes any as `words`."""
+    """The usage placeholder for extra arguments, if `run` accepts them as `words`."""
     announces_stack: bool = False
-    """For commands that change a stack: print cloud and stack first, so that a
-    forgotten `--cloud azure` shows at once, and take `--yes`."""
+    """Whether to print the cloud and stack name first, and to accept `--yes`.
+
+    Commands that change a stack set this, so a forgotten `--cloud azure` is obvious.
+    """
     needs_settings: bool = False
-    """Refuse broken settings. Only commands that run the program read them."""
+    """Whether to validate the stack's settings first, as needed to run the Pulumi program."""
     deploys: bool = False
-    """In the sandbox, refuse settings that would lock the operator out."""
+    """Whether the command deploys the stack.
+
+    In the sandbox, such a command rejects settings that would lock the operator out.
+    """
     needs_pulumi: bool = True
     """Install Pulumi first, if it is missing."""
     needs_docker: bool = False
-    """Set up Docker first, and for the sandbox its images."""
+    """Whether to set up Docker first, including the sandbox's images when using the sandbox."""
     takes_secret: bool = False
-    """Never repeat unrecognized arguments, since a user may have typed a secret there."""
+    """Whether errors hide unrecognized arguments, since a user may have typed a secret there."""
 
     def list_options(self) -> list[Option]:
         """List the command's own options, and those that it shares with others."""
@@ -152,8 +157,8 @@ def list_names() -> list[str]:
 def describe(name: str) -> tuple[str, Command]:
     """Return the docstring and the `COMMAND` of a command, without importing it.
 
-    The imports of a command take ten times as long as the whole help. So `COMMAND` may
-    use only the names of this module.
+    Importing a command takes ten times as long as generating the whole help. `COMMAND`
+    is evaluated here instead, so it may only use names from this module.
     """
     file = _FOLDER / f"{name.replace('-', '_')}.py"
     head, _, _ = file.read_bytes().partition(b"\ndef ")

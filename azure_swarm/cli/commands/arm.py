@@ -1,4 +1,6 @@
-"""Print the stack's ARM template, and on stderr how to deploy it.
+"""Export the stack as an ARM template.
+
+The template is printed to stdout, and the commands that deploy it to stderr.
 
 Examples:
     azure-swarm arm -s prod > prod.json
@@ -19,7 +21,7 @@ COMMAND = Command(
 
 
 def run(project: projects.Project, stack: str, words: Sequence[str]) -> int:
-    """Print the Azure part of what the program declares."""
+    """Print the Azure resources that the Pulumi program declares as an ARM template."""
     resources = environments.list_resources(project, stack, words)
     print(template.format_template(resources), end="")
     for line in template.make_commands(resources, f"{stack}.json"):

@@ -12,7 +12,10 @@ COMMAND = Command(Subject.MAINTAIN, options=[JSON])
 
 
 def run(stack: Stack, as_json: bool = False) -> int:
-    """Show which rules fail and why. Return 1 if one fails that is not accepted."""
+    """Show which security rules fail and why.
+
+    Return 1 if any failure is not an accepted exception.
+    """
     swarm = stack.require_swarm()
     hosts = stack.connect(lambda reached: audit.collect(reached, swarm.nodes))
     accepted = audit.read_accepted(stack.cloud.name)

@@ -1,4 +1,4 @@
-"""Take a snapshot of the disk with the volumes.
+"""Back up the volumes by taking a snapshot of the data disk.
 
 Examples:
     azure-swarm backup
@@ -28,7 +28,7 @@ COMMAND = Command(
 
 
 def run(stack: Stack, keep: str, as_json: bool) -> int:
-    """Take one snapshot of the disk, as of one moment, and name the data that it lacks."""
+    """Take a point-in-time snapshot of the data disk, and warn about data that it omits."""
     if keep and not re.fullmatch("[1-9][0-9]{0,2}", keep):
         raise operate.OptionError("KEEP", "a number from 1 to 999", keep)
     limit = int(keep) if keep else None
@@ -37,10 +37,10 @@ def run(stack: Stack, keep: str, as_json: bool) -> int:
             terminal.log(f"No backup has {home.title} of {name}, since {home.reason}.")
     disk_id = backups.require_disk(stack.public)["diskId"]
 
-    # Scheduled jobs call make without a terminal, and it has never asked.
+    # Do not prompt under make: scheduled jobs rely on running it without a terminal.
     if limit and stack.hints.program != hints.MAKE:
         question = f"Take a backup, and delete all but the newest {limit}?"
-        # The result may be JSON.
+        # Prompt on stderr, because stdout may be JSON.
         with contextlib.redirect_stdout(sys.stderr):
             if not stack.cloud.confirm(question):
                 return 1

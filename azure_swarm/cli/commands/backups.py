@@ -1,4 +1,4 @@
-"""List the snapshots of the volumes.
+"""List the backups, which are snapshots of the data disk.
 
 Examples:
     azure-swarm backups -s prod --cloud azure
@@ -15,13 +15,13 @@ COMMAND = Command(Subject.DATA, options=[JSON])
 
 
 def run(stack: Stack, as_json: bool) -> int:
-    """List the snapshots, the newest first. This also works if the stack is lost."""
+    """List the data disk's snapshots, newest first, even if the stack no longer exists."""
     place = state.find_disk(stack.public.export)
     if place:
         group_id = snapshots.get_group(place["diskId"])
     else:
-        # Derive the id that the stack's resource group had. The import is here because
-        # every command would wait for Pulumi's SDK.
+        # Derive the ID that the stack's resource group had. The import is lazy because
+        # loading the Pulumi SDK would slow down every command.
         from azure_swarm.components.azure import names
 
         subscription = stack.cloud.find_subscription(stack.name)

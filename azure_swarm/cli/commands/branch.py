@@ -1,8 +1,9 @@
-"""Run the applications once more on the stack's hosts, as for a pull request.
+"""Manage preview environments for pull requests.
 
-A branch is built from your working tree, and has its own networks, secrets and volumes.
-It answers at the names of the stack's sites, with its own name in front. A second `up`
-updates it and keeps its data.
+A preview environment is a copy of your applications that runs on the stack's hosts. It
+is built from your working tree, and has its own networks, secrets and volumes. Its
+hostnames are those of the stack's sites, prefixed with its name. Running `branch up`
+again updates it and keeps its data.
 
 Examples:
     azure-swarm branch up pr-12
@@ -36,12 +37,13 @@ COMMAND = Command(
     needs_docker=True,
 )
 
-# Two hyphens part a branch from its second application.
+# Double hyphens are reserved: they separate a preview environment's name from the name
+# of an additional application.
 _NAME = re.compile(r"(?=.{1,30}$)[a-z0-9]+(-[a-z0-9]+)*")
 
 
 def run(stack: Stack, action: str, branch: str, backup: str, as_json: bool) -> int:
-    """Create or update a branch, remove it, or list all."""
+    """Deploy or remove a preview environment, or list all preview environments."""
     if action not in ("up", "down", "list"):
         raise operate.OptionError("ACTION", "up, down or list", action)
     if backup and action != "up":

@@ -1,7 +1,7 @@
-"""Delete old images that no stack runs from the private registry.
+"""Delete old, unused images from the private registry.
 
-Azure has policies for old images, too. They do not know what runs, and services pull by
-digest (docs/adr/images.md).
+Azure's own retention policies do not know which images are in use, and services pull
+images by digest (docs/adr/images.md).
 
 Examples:
     azure-swarm clean-registry --days 90
@@ -116,7 +116,7 @@ def _show_plan(plan: retention.Plan) -> None:
 
 
 def _count_kinds(doomed: Sequence[entries.Entry]) -> str:
-    """Return how many there are of each kind: '2 images, 1 signature'."""
+    """Summarize the registry entries by kind, as in '2 images, 1 signature'."""
     numbers = collections.Counter(entry.kind for entry in doomed)
     kinds = [kind for kind in entries.Kind if kind in numbers]
     return ", ".join(messages.count(numbers[kind], kind) for kind in kinds)

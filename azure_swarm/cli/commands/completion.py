@@ -1,4 +1,6 @@
-"""Print a script that lets bash or zsh complete commands, options and names.
+"""Print a shell completion script for bash or zsh.
+
+The script completes commands, options, and the names of stacks, hosts and services.
 
 Examples:
     azure-swarm completion bash >> ~/.bashrc
@@ -27,7 +29,7 @@ COMMAND = Command(
     scope=Scope.NOTHING,
 )
 
-# They ask the command each time, so they never fall behind.
+# The scripts call azure-swarm for every completion, so they never become outdated.
 _SCRIPTS = {
     "bash": """\
 _azure_swarm_command() {
@@ -44,7 +46,7 @@ compdef _azure_swarm_command azure-swarm""",
 
 
 def run(shell: str, line: str) -> int:
-    """Print the script, or the words that it asks for."""
+    """Print the shell completion script, or the completions for a partial command line."""
     if line:
         _program, *before, typed = re.split(r"\s+", line)
         with contextlib.suppress(operate.ToolError):
@@ -60,7 +62,7 @@ def run(shell: str, line: str) -> int:
 
 
 def _list_next(before: Sequence[str], typed: str) -> list[str]:
-    """List the words that may follow some others."""
+    """List the completion candidates that may follow the words already typed."""
     names = commands.list_names()
     if not before or before[0] not in names:
         return [] if before else [*names, "--help", "--version"]
@@ -81,12 +83,12 @@ def _list_next(before: Sequence[str], typed: str) -> list[str]:
 
 
 def _ask_names(flag: str, before: Sequence[str]) -> list[str]:
-    """List the hosts or the services of the stack that a command line names."""
+    """List the host or service names of the stack that a partial command line selects."""
     command = [sys.executable, "-m", "azure_swarm", "names"]
     for option, value in itertools.pairwise(before):
         if option in ("-s", "--stack", "--cloud", "--cluster"):
             command += [option, value]
-    # In the working folder, a module of the application might hide one of ours.
+    # In the working directory, an application module could shadow one of azure-swarm's.
     folder = projects.find(pathlib.Path.cwd()).folder
     done = subprocess.run(command, cwd=folder, capture_output=True, encoding="utf-8")
 

@@ -1,6 +1,7 @@
-"""Check a compose file, or show what the swarm would get from it.
+"""Validate, convert or compare compose files.
 
-It has three commands: check, convert and diff. Each has its own --help.
+The subcommands are check, convert and diff. `convert` shows the specs that would be
+sent to the swarm. Each subcommand has its own --help.
 
 Examples:
     azure-swarm compose check compose.yaml --as-deployed
@@ -18,5 +19,5 @@ COMMAND = Command(Subject.PLAN, scope=Scope.NOTHING, words="check|convert|diff F
 
 
 def run(words: Sequence[str]) -> int:
-    """Hand the words to the command line of `azure_swarm.compose`."""
+    """Pass the arguments to the `azure_swarm.compose` CLI."""
     return compose.main(words, f"{hints.current().program} compose")

@@ -1,4 +1,4 @@
-"""Create a docker context for the swarm, and let `ssh` know its hosts.
+"""Create a Docker context and an SSH config for the swarm.
 
 Examples:
     azure-swarm context -s test
@@ -13,9 +13,10 @@ COMMAND = Command(Subject.TOOLS)
 
 
 def run(stack: Stack) -> int:
-    """Create a context whose engine is the first manager.
+    """Create a Docker context that points to the first swarm manager.
 
-    It is not selected: every `docker build` and `docker compose down` would work there.
+    The context is not activated, because every `docker build` and `docker compose down`
+    would then run on that manager.
     """
     environment = openssh.read(stack)
     domain = environment.domain

@@ -1,4 +1,6 @@
-"""Undo `context` and `ssh-config`, and delete the key.
+"""Remove the stack's Docker context, SSH config and local key copy.
+
+This undoes `context` and `ssh-config`.
 
 Examples:
     azure-swarm context-rm -s test
@@ -14,14 +16,14 @@ COMMAND = Command(Subject.TOOLS)
 
 
 def run(stack: Stack) -> int:
-    """Remove the docker context, OpenSSH's configuration and the key."""
+    """Remove the stack's Docker context, generated SSH config and local copy of the SSH key."""
     for domain in openssh.list_installed(stack):
         remove(domain)
     return 0
 
 
 def remove(domain: str) -> None:
-    """Remove them for one domain."""
+    """Remove the Docker context, SSH config and stored keys for one cluster's domain."""
     if shutil.which("docker"):
         is_ours = docker_contexts.find_engine(domain).endswith(f".{domain}")
         if is_ours:

@@ -1,4 +1,4 @@
-"""Print what the stack costs a month on Azure.
+"""Estimate the stack's monthly cost on Azure.
 
 Examples:
     azure-swarm cost -s prod
@@ -27,7 +27,7 @@ def run(
     as_json: bool,
     words: Sequence[str],
 ) -> int:
-    """Price what the program declares."""
+    """Print the estimated monthly cost of the resources that the Pulumi program declares."""
     resources = environments.list_resources(project, stack, words)
     prices = settings_files.read_prices(project.folder)
     month_costs = costs.list_costs(resources, prices)

@@ -1,4 +1,4 @@
-"""Show what is wrong with this machine and the stack, and how to fix it.
+"""Diagnose problems with this machine and the stack, and suggest fixes.
 
 Examples:
     azure-swarm doctor -s prod --cloud azure
@@ -20,7 +20,7 @@ COMMAND = Command(Subject.LOOK, options=[JSON])
 
 def run(stack: Stack, as_json: bool = False) -> int:
     """Examine this machine and the stack. Return 1 if anything needs fixing."""
-    # In the sandbox, this machine comes first: it may be why nothing is deployed yet.
+    # In the sandbox, check the local machine first: it may be why nothing is deployed yet.
     conditions: list[local_machine.Condition] = []
     if not stack.cloud.is_real:
         conditions = local_machine.examine(local_machine.read(stack))

@@ -16,7 +16,10 @@ COMMAND = Command(Subject.DEPLOY, announces_stack=True, needs_docker=True)
 
 
 def run(stack: Stack) -> int:
-    """Destroy the resources, and in the sandbox the stack itself. Its settings stay."""
+    """Destroy the stack's resources, keeping its settings file.
+
+    In the sandbox, also remove the Pulumi stack itself.
+    """
     if stack.cluster:
         expected = "left out, since 'down' destroys all clusters"
         raise operate.OptionError("CLUSTER", expected, stack.cluster)
@@ -25,8 +28,8 @@ def run(stack: Stack) -> int:
     if code := repairs.resolve_interruption(stack):
         return code
 
-    # The names that `ssh` knows may belong to another stack of the same name. Find out
-    # now: once this one is destroyed, nothing tells the two apart.
+    # The installed SSH config may belong to another stack with the same name. Check
+    # now, because the two cannot be told apart once this stack is destroyed.
     ours = set()
     for cluster in stack.list_clusters():
         access = state.find_access(cluster.export)

@@ -1,4 +1,4 @@
-"""Open a shell in a container of a service.
+"""Open a shell or run a command in a service's container.
 
 Examples:
     azure-swarm exec web
@@ -14,8 +14,8 @@ from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(Subject.ENTER, options=[SERVICE, CMD])
 
-# An image may have no shell, so only these commands get one: those with characters
-# that a shell acts on, with an assignment, or with a builtin that is not a program.
+# An image may have no shell, so a shell is used only for commands that contain shell
+# metacharacters, a variable assignment, or a builtin with no executable equivalent.
 _BUILTINS = (
     "[!.:]|alias|cd|command|eval|exec|exit|export|read|readonly|set|source|trap|type"
     "|ulimit|umask|unset|wait"

@@ -1,4 +1,4 @@
-"""Show what services need, and the cheapest workers that are enough.
+"""Show each service's resource needs and the cheapest workers that fit.
 
 Examples:
     azure-swarm fit -s prod --cloud azure
@@ -19,7 +19,10 @@ COMMAND = Command(Subject.MAINTAIN, options=[JSON], needs_settings=True)
 
 
 def run(stack: Stack, as_json: bool = False) -> int:
-    """Measure, search and print. Change nothing. Return 1 if no workers are enough."""
+    """Measure the services' resource usage and recommend the cheapest sufficient worker VMs.
+
+    This changes nothing. Return 1 if no worker configuration is sufficient.
+    """
     swarm, trouble = inspection.inspect_swarm(stack)
     if swarm is None:
         raise operate.ToolError(f"{trouble}.")

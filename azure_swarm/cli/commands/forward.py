@@ -1,6 +1,7 @@
-"""Make a private port of a service answer here, until Ctrl-C.
+"""Forward a local port to a service.
 
-The port is a container's. With 8080:80, its port 80 answers at port 8080 here.
+Give the container's port, which does not need to be published. With 8080:80, local port
+8080 is forwarded to container port 80. Press Ctrl-C to stop.
 
 Examples:
     azure-swarm forward db 5432

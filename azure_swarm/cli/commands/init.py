@@ -1,6 +1,7 @@
-"""Write a Pulumi project for a compose file into the folder deploy.
+"""Create a Pulumi project for a compose file in the deploy folder.
 
-It overwrites nothing, and says what in the file would lose requests or data.
+Existing files are not overwritten. The command warns about anything in the compose file
+that would cause downtime or data loss.
 
 Examples:
     azure-swarm init --location swedencentral
@@ -39,7 +40,7 @@ def run(
     ci: str,
     as_json: bool,
 ) -> int:
-    """Write what the project lacks, and say what it costs, what to mend and what is next."""
+    """Create the missing project files, and print estimated costs, warnings and next steps."""
     report = project.create(pathlib.Path.cwd(), file, name, location, pin, ci)
     dev = hints.Hints(program=hints.current().program)
     prod = dataclasses.replace(dev, stack="prod", cloud="azure")

@@ -1,4 +1,4 @@
-"""Print what a service writes.
+"""Show a service's logs.
 
 Examples:
     azure-swarm logs web --since 10m
@@ -30,12 +30,12 @@ COMMAND = Command(
 # Docker's notation: 2026-12-23T10:00:00.123456789Z shop_web.1.0abc@worker-0    | text
 _LOGGED = re.compile(r"(?P<time>\S+) (?P<task>\S+)@(?P<host>\S+) +\| ?(?P<text>.*)")
 _SHOWN_ID = 12
-# What Docker takes: a duration, seconds since 1970, or a date with or without a time.
+# Docker accepts a duration, a Unix timestamp, or a date with an optional time.
 _SINCE = re.compile(r"([\d.]+([nuµm]?s|m|h))+|[\d.]+|\d{4}-\d\d-\d\d.*")
 
 
 def run(stack: Stack, service: str, since: str, follow: bool, as_json: bool) -> int:
-    """Print what all tasks have written, by time; or follow what they write."""
+    """Print the logs of all of a service's tasks in time order, or stream them with `follow`."""
     if since and not _SINCE.fullmatch(since):
         expected = "an age such as 10m or 48h, or a time such as 2026-12-23T10:00:00Z"
         raise operate.OptionError("SINCE", expected, since)
@@ -57,7 +57,7 @@ def run(stack: Stack, service: str, since: str, follow: bool, as_json: bool) -> 
             terminal.show(json.dumps(match.groupdict()) if as_json else line)
             return
 
-        # Docker's own words, such as which nodes do not answer.
+        # This is a message from Docker itself, such as a list of unreachable nodes.
         for node_id, host in location.hosts.items():
             line = line.replace(node_id, host)
         if not as_json:
@@ -72,8 +72,9 @@ def run(stack: Stack, service: str, since: str, follow: bool, as_json: bool) -> 
 
     lines: list[str] = []
     code = read(location.name, lines.append)
-    # Docker leaves out the tasks that wait for their health check, unless it follows
-    # them or gets their ids. One may have passed it meanwhile, and is not read twice.
+    # Docker omits tasks that are waiting for their health check, unless it follows the
+    # logs or is given their IDs. Skip a task that has since become healthy and was
+    # already read.
     for task_id in location.starting:
         if not any(f".{task_id[:_SHOWN_ID]}@" in line for line in lines):
             read(task_id, lines.append)

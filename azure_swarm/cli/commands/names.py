@@ -1,4 +1,4 @@
-"""Print the hosts and services, for a shell's completion.
+"""List host and service names for shell completion.
 
 Examples:
     azure-swarm names -s test
@@ -13,7 +13,7 @@ COMMAND = Command(Subject.TOOLS, needs_pulumi=False)
 
 
 def run(stack: Stack) -> int:
-    """Print the names in the state, of all clusters unless one is named."""
+    """Print the host and service names in the state, for the selected cluster or all clusters."""
     export = stack.public.export if stack.cluster else stack.public.whole_export
     # While a host is being replaced, the state has two generations of it.
     hosts = [host_names.strip_generation(host) for host in state.list_hosts(export)]

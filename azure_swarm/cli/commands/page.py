@@ -1,4 +1,4 @@
-"""Show the stack in a browser, live, until Ctrl-C.
+"""Serve a live web dashboard for the stack until Ctrl-C.
 
 Examples:
     azure-swarm page -s prod --cloud azure
@@ -17,7 +17,7 @@ COMMAND = Command(Subject.LOOK)
 
 
 def run(stack: Stack) -> int:
-    """Print the page's address and serve it, while a thread keeps its data fresh."""
+    """Print the dashboard's URL and serve it, while a background thread refreshes its data."""
     collector = Collector(stack)
     with server.listen(collector.read) as page, contextlib.suppress(KeyboardInterrupt):
         threading.Thread(target=collector.run, daemon=True).start()

@@ -1,6 +1,6 @@
-"""Check the resources that the program declares against the rules for security.
+"""Check the declared resources against the security policies.
 
-A breach fails the command, except in dev, and except for the advisory rules.
+A violation makes the command fail, unless the stack is dev or the rule is advisory.
 
 Examples:
     azure-swarm policy -s prod
@@ -21,7 +21,7 @@ COMMAND = Command(
 
 
 def run(project: projects.Project, stack: str, words: Sequence[str]) -> int:
-    """Print the broken rules, as the policy pack would."""
+    """Print the policy violations that the CrossGuard policy pack would report."""
     breaches = policy.find_breaches(environments.list_resources(project, stack, words))
     for breach in breaches:
         print(breach)

@@ -23,7 +23,7 @@ def run(
     pull: bool = False,
     build: bool = False,
 ) -> int:
-    """Run `pulumi preview`. What an interrupted run has left stays as it is."""
+    """Run `pulumi preview`, without repairing the state left by an interrupted run."""
     request = image_options.make_request(stack, keep_images, pull, build)
     if code := runs.select_stack(stack):
         return code

@@ -43,7 +43,10 @@ COMMAND = Command(
 
 
 def run(stack: Stack, source: str, as_json: bool, release: str = "") -> int:
-    """Show the plan of a promotion, and deploy it. As JSON, only show it."""
+    """Show the plan for promoting another stack's images, and deploy it after confirmation.
+
+    With `as_json`, only print the plan.
+    """
     _require_source(stack, source)
     other = stack.open_other(source)
     other_record = _read_source(other)
@@ -83,7 +86,7 @@ def run(stack: Stack, source: str, as_json: bool, release: str = "") -> int:
 
 
 def _require_source(stack: Stack, source: str) -> None:
-    """Refuse another source than the stack's usual one, which would skip a stage."""
+    """Reject a promotion source other than the stack's usual source, to avoid skipping a stage."""
     given = stack.hints.option("FROM", source)
     if source in ("", stack.name):
         raise operate.OptionError("FROM", f"another stack than {stack.name}", source)
@@ -101,7 +104,7 @@ def _read_source(source: Stack) -> record.Record:
     try:
         return releases.read(source, surveys.take(source))
     except kit.ResourceError:
-        # Its hosts may be stopped. Only its registry is needed.
+        # The source stack's hosts may be stopped. Only its registry is needed.
         return releases.read_offline(source)
 
 
@@ -124,7 +127,7 @@ def _list_warnings(
     release: record.Release,
     untested: Mapping[str, str],
 ) -> list[str]:
-    """List the reasons why the deployment may differ from what the source has run well."""
+    """List warnings that a promotion may differ from what was tested on the source stack."""
     warnings = []
     if release.origin.dirty:
         warnings.append(
@@ -152,7 +155,7 @@ def _make_plan(
     current: record.Record,
     untested: Mapping[str, str],
 ) -> image_plans.Plan:
-    """Return the images that the services will run."""
+    """Return the plan that lists each service's image after the promotion."""
     remarks = [
         f"Promoting release {release.number} of stack {promoted.stack}, "
         f"commit {release.origin.title}."
@@ -171,7 +174,10 @@ def _make_plan(
 
 
 def _note_start(stack: Stack, promoted: record.Promotion) -> None:
-    """Record the promotion as unfinished, so no `up` after a kill returns to older images."""
+    """Record the promotion as unfinished before deploying it.
+
+    If this run is killed, a later `up` then does not revert to the older images.
+    """
     releases.import_missing(stack)
     stored = release_state.read_record(stack.export)
     stored.promotion = promoted

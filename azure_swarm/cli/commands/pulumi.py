@@ -1,4 +1,4 @@
-"""Run Pulumi itself on the stack, in the project's folder.
+"""Run a Pulumi command on the stack, in the project's folder.
 
 Examples:
     azure-swarm pulumi config set workers 3
@@ -19,7 +19,11 @@ COMMAND = Command(Subject.TOOLS, words="ARGUMENT...")
 
 
 def run(stack: Stack, words: Sequence[str]) -> int:
-    """Name the stack in a variable: commands such as `login` refuse the option."""
+    """Run `pulumi` with the given arguments and return its exit code.
+
+    The stack is passed in PULUMI_STACK, because commands such as `login` reject
+    `--stack`.
+    """
     terminal.log(f"{stack.cloud.name}: {stack.name}")
     environment = {**os.environ, "PULUMI_STACK": stack.name}
     code = pulumi_cli.run_attached(["pulumi", *words], environment)

@@ -1,4 +1,4 @@
-"""Restart the hosts that need it, drained and one at a time.
+"""Drain and reboot the hosts that need a reboot, one at a time.
 
 Examples:
     azure-swarm reboot

@@ -29,7 +29,7 @@ def run(
     as_json: bool,
     words: Sequence[str],
 ) -> int:
-    """Print the resources, with secrets masked and generations listed at the top."""
+    """Print the declared resources with secrets masked, listing the host generations first."""
     resources = environments.list_resources(project, stack, words)
     if azure:
         resources = arm.list_azure(resources)

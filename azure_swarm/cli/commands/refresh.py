@@ -1,4 +1,4 @@
-"""Update Pulumi's state to what exists.
+"""Update Pulumi's state to match the actual resources.
 
 Examples:
     azure-swarm refresh -s prod --cloud azure
@@ -28,12 +28,15 @@ COMMAND = Command(
 
 
 def run(stack: Stack, force: bool = False) -> int:
-    """Run `pulumi refresh`. Unless forced, raise a `ToolError` if no host answers."""
+    """Run `pulumi refresh` and return its exit code.
+
+    Unless `force` is set, raise a `ToolError` if hosts are stopped or no host responds.
+    """
     if code := runs.select_stack(stack):
         return code
 
     if force:
-        # Without this, the swarm provider keeps in the state what does not answer.
+        # Without this, the swarm provider keeps unreachable resources in the state.
         os.environ[kit.FORCE] = "1"
     else:
         for cluster in stack.list_clusters():
@@ -43,8 +46,8 @@ def run(stack: Stack, force: bool = False) -> int:
         return code
 
     options = [] if stack.cloud.is_real else ["--yes", "--skip-preview"]
-    # The provider that forwards these ports may start later than the one that looks
-    # for images there.
+    # Forward the registry's ports here, because the swarm provider that normally does
+    # so may start after the Docker provider looks for images.
     with contextlib.ExitStack() as forwards:
         for cluster in stack.list_clusters():
             forwards.enter_context(forwarding.forward_ports(cluster))

@@ -1,4 +1,4 @@
-"""List the releases: what ran, since when, and who deployed it.
+"""List the releases, with their time, commit and who deployed them.
 
 A release is an `up` or `promote` that has changed a service of your applications.
 

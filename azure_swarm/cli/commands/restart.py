@@ -1,4 +1,7 @@
-"""Replace the tasks of a service, without losing a request.
+"""Restart a service by replacing its tasks.
+
+The restart follows the service's `update_config`. The command first says whether
+requests will fail.
 
 Examples:
     azure-swarm restart web
@@ -18,9 +21,9 @@ COMMAND = Command(Subject.MAINTAIN, options=[SERVICE], announces_stack=True)
 
 
 def run(stack: Stack, service: str) -> int:
-    """Show the plan, and replace the tasks in the order of the service's updates.
+    """Show the restart plan, then replace a service's tasks according to its `update_config`.
 
-    Run a scheduled job instead.
+    If the service is a scheduled job, run the job now instead.
     """
     swarm = stack.require_swarm()
 

@@ -1,6 +1,6 @@
-"""Bring a volume back from a snapshot.
+"""Restore a volume from a backup.
 
-The present volume stays on the disk, under another name.
+The volume's current data is kept on the data disk under another name.
 
 Examples:
     azure-swarm restore shop_data
@@ -36,7 +36,7 @@ COMMAND = Command(
 
 
 def run(stack: Stack, volume: str, source: str) -> int:
-    """Copy the volume from a backup, and let its services go on with the copy."""
+    """Copy a volume from a backup, and restart its services with the restored data."""
     place = backups.require_disk(stack)
     users = [name for name, volumes in place["services"].items() if volume in volumes]
     if not users:
@@ -66,7 +66,8 @@ def run(stack: Stack, volume: str, source: str) -> int:
             client = SwarmClient(hosts, stack.swarm.managers)
             host = HostDisk(client, place["host"])
             services = await _list_services(client, users)
-            # While any container has a volume, Docker gives the next one the same files.
+            # While any container still mounts the volume, Docker gives new containers
+            # the old files.
             containers = await host.list_users([volume])
             disk_services.refuse_strangers(containers, services, place["host"])
 
@@ -81,7 +82,7 @@ def run(stack: Stack, volume: str, source: str) -> int:
 
 
 def _choose(found: Sequence[snapshots.Snapshot], source: str) -> snapshots.Snapshot:
-    """Return the snapshot with a name, by default the newest."""
+    """Return the snapshot named `source`, or the newest snapshot if no name is given."""
     if not found:
         raise operate.ToolError("There is no backup to restore.")
     chosen = next((backup for backup in found if source in ("", backup.name)), None)
@@ -105,8 +106,11 @@ async def fetch(
     volume: str,
     backup: snapshots.Snapshot,
 ) -> None:
-    """Make a disk from a backup, and copy its volume beside the present one."""
-    # Each run uses the same name, so that it finds what an interrupted one has left.
+    """Copy a volume from a backup onto the data disk, next to the current volume.
+
+    The backup is read through a temporary managed disk.
+    """
+    # A fixed name lets each run find a disk left behind by an interrupted run.
     copy = ManagedDisk(azure, f"{place['diskId']}-restore")
 
     async def discard() -> None:
@@ -139,9 +143,9 @@ async def _swap(
     volume: str,
     users: Sequence[str],
 ) -> str:
-    """Stop the services of a volume, and start them with its copy.
+    """Stop the services that use a volume, swap in the restored copy, and start them again.
 
-    Return the name under which the old volume stays.
+    Return the name under which the old volume is kept.
     """
     context = kit.Context("restore", "", 0, terminal.log, terminal.log, terminal.log)
     services = await _list_services(client, users)

@@ -1,4 +1,6 @@
-"""Print the role that an operator needs on Azure, for `az role definition create`.
+"""Print the Azure role definition that an operator needs.
+
+Pass the output to `az role definition create`.
 
 Examples:
     azure-swarm role 0b1f6471-1bf0-4dda-aec3-111122223333 > role.json
@@ -18,7 +20,7 @@ COMMAND = Command(
 
 
 def run(subscription: str) -> int:
-    """Print the role, which allows what this version does and no more."""
+    """Print the least-privilege Azure role definition for this version of azure-swarm."""
     if not subscription:
         raise operate.OptionError("SUBSCRIPTION", "the id in 'az account show'", "")
     role = catalogue.make_role()

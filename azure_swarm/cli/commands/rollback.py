@@ -1,9 +1,9 @@
-"""Return to an earlier release, without a build.
+"""Roll back to an earlier release, without rebuilding images.
 
-Without a number, undo the newest release, or a failed `up`. Running it again goes no
-further. Images, commands, plain environment variables and configs are restored. Mounts,
-secret values, one-off jobs and the images of databases are left alone. A service stays
-rolled back until its source changes.
+Without a release number, this undoes the newest release or a failed `up`. Running it
+again does not roll back further. Images, commands, non-secret environment variables and
+configs are restored. Mounts, secret values, one-off jobs and database images are not
+rolled back. A service stays rolled back until its source changes.
 
 Examples:
     azure-swarm rollback -s prod --cloud azure
@@ -52,7 +52,10 @@ def run(
     service: str = "",
     lift: bool = False,
 ) -> int:
-    """Show the plan of a rollback, and apply it. As JSON, only show it."""
+    """Show the rollback plan and apply it after confirmation.
+
+    With `as_json`, only print the plan.
+    """
     if lift and (release or as_json):
         option = stack.hints.option
         raise operate.ToolError(
@@ -96,7 +99,7 @@ def run(
     rollback.write_state(planner.record)
     swarm_list.write(stack, planner.record, planner.survey.list_one_off())
     errors = rollback.update_services()
-    # This also removes the marks of unfinished services from the state.
+    # The refresh also clears the markers that flag services as unfinished in the state.
     code = repairs.refresh(stack, [urns[name] for name in urns if name not in errors])
     _require_success(stack, plan, errors)
     if code == 0:
@@ -105,7 +108,7 @@ def run(
 
 
 def _summarize(stack: Stack, plan: rollback_plans.Plan) -> image_plans.Plan:
-    """Return the images after the rollback, with remarks on everything else."""
+    """Summarize a rollback: each service's resulting image, and what else is or is not restored."""
     images = {}
     times = {}
     for application, release in plan.targets.items():
@@ -164,7 +167,10 @@ def _lift(
     application: str,
     named: list[str],
 ) -> int:
-    """Remove the holds from the record. No service changes until the next `up`."""
+    """Remove the holds that pin services to the release that they were rolled back to.
+
+    The services do not change until the next `up`.
+    """
     holds = planner.record.holds
     applications = planner.list_applications(application)
     lifted = sorted(

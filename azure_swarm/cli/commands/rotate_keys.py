@@ -1,7 +1,8 @@
-"""Replace the shared SSH key, the SSH authority and the hosts' keys.
+"""Rotate the shared SSH key, the SSH CA and the host keys.
 
-Afterwards, an old copy of the state opens no host. Nothing is deployed, and no service
-restarts. If it is interrupted, run it again.
+Afterwards, the keys in an old copy of the state no longer give access to any host. The
+command does not deploy anything or restart services. If it is interrupted, run it
+again.
 
 Examples:
     azure-swarm rotate-keys
@@ -20,7 +21,7 @@ COMMAND = Command(Subject.MAINTAIN, announces_stack=True)
 
 
 def run(stack: Stack) -> int:
-    """Begin a rotation unless one is under way, and finish it."""
+    """Rotate the stack's SSH keys, or resume a rotation that is already in progress."""
     stack.require_hosts()
     stopped = power.find_stopped(stack)
     if stopped.names:
@@ -48,7 +49,7 @@ def run(stack: Stack) -> int:
 
 
 def resume(stack: Stack) -> None:
-    """After an `up`, finish the rotations that are under way, or say why not."""
+    """Finish any incomplete SSH key rotations after `up`, logging failures instead of raising."""
     for cluster in filter(rotation.is_under_way, stack.list_clusters()):
         try:
             rotation.finish(cluster)

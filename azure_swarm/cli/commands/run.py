@@ -1,8 +1,8 @@
-"""Run a command once, with the image, secrets and networks of a service.
+"""Run a one-off command with a service's image, secrets and networks.
 
-The command gets no traffic, no input and none of the service's volumes. Its exit code
-is that of `run`. With redirected input or binary output, `run` fails: use `exec` to
-import or export a dump.
+The command does not receive traffic or stdin, and does not mount the service's volumes.
+`run` exits with the command's exit code. With redirected input or binary output, `run`
+fails: use `exec` to import or export a dump.
 
 Examples:
     azure-swarm run web -- python manage.py migrate
@@ -25,7 +25,7 @@ COMMAND = Command(
 
 
 def run(stack: Stack, service: str, cmd: str, words: Sequence[str]) -> int:
-    """Run the words after `--`, or a line for a shell, in place of the service's command."""
+    """Run a one-off job based on a service, using the command after `--` or in `--cmd`."""
     match list(words):
         case ["--", line] if not cmd:
             arguments = _split(line)
@@ -47,7 +47,7 @@ def run(stack: Stack, service: str, cmd: str, words: Sequence[str]) -> int:
 
 
 def _split(line: str) -> list[str]:
-    """Return the words of a line, with a shell only if it needs one."""
+    """Split a command line into arguments, or wrap it in `sh -c` if it uses shell syntax."""
     if exec.NEEDS_SHELL.search(line):
         return ["sh", "-c", line]
     try:

@@ -1,4 +1,4 @@
-"""Open a shell whose `pulumi` works on the sandbox, or run a command there.
+"""Open a shell or run a command with `pulumi` set up for the sandbox.
 
 Examples:
     azure-swarm sandbox
@@ -16,7 +16,7 @@ COMMAND = Command(Subject.TOOLS, scope=Scope.PROJECT, words="[COMMAND...]")
 
 
 def run(project: projects.Project, words: Sequence[str]) -> int:
-    """Replace this process with the command."""
+    """Replace this process with a shell or the given command, in the sandbox's environment."""
     if code := setup.provide(["toolchain", "images"]):
         return code
     return environment.run(project.folder, words[1:] if words[:1] == ["--"] else words)

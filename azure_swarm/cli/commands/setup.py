@@ -1,7 +1,7 @@
-"""Install what is missing on this machine, and do nothing else.
+"""Install missing prerequisites on this machine, without deploying.
 
-Every command installs what it needs: the project's Python packages, Pulumi, Docker, and
-the images of the sandbox.
+Other commands also install the prerequisites that they need: the project's Python
+packages, Pulumi, Docker, and the sandbox's images.
 
 Examples:
     azure-swarm setup --cloud azure
@@ -14,5 +14,5 @@ COMMAND = Command(Subject.START, needs_docker=True)
 
 
 def run(stack: Stack) -> int:
-    """Succeed: the set-up comes before every command."""
+    """Do nothing and return 0, because prerequisites are installed before any command runs."""
     return 0

@@ -1,4 +1,4 @@
-"""Stop all hosts; their data stays.
+"""Stop all hosts, keeping their data.
 
 Examples:
     azure-swarm sleep -s test --cloud azure

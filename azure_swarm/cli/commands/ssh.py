@@ -1,4 +1,4 @@
-"""Open a shell on a host.
+"""Open a shell or run a command on a host.
 
 Examples:
     azure-swarm ssh worker-0
@@ -19,7 +19,7 @@ _NOT_CONNECTED = 255
 
 
 def run(stack: Stack, host: str, cmd: str) -> int:
-    """Run the operator's own `ssh`, with the input and output of this process."""
+    """Connect to a host with the user's `ssh` client, passing stdin and stdout through."""
     environment = openssh.read(stack)
     name = state.require_host(host, environment.hosts)
     code = openssh.run(environment, name, cmd)

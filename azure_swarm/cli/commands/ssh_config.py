@@ -1,4 +1,4 @@
-"""Let `ssh`, `scp` and editors know the hosts.
+"""Add the hosts to your SSH config, for `ssh`, `scp` and editors.
 
 Examples:
     azure-swarm ssh-config -s test
@@ -20,7 +20,7 @@ def run(stack: Stack) -> int:
 
 
 def update(stack: Stack) -> None:
-    """After an `up`, let `ssh` know the new hosts if it knew the others."""
+    """Update the generated SSH config with the current hosts and keys, if one is installed."""
     for cluster in stack.list_clusters():
         if openssh.name_domain(cluster) in openssh.list_installed(cluster):
             environment = openssh.read(cluster)

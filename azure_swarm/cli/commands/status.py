@@ -1,4 +1,4 @@
-"""Show nodes, services, tasks, quorum, drift and addresses.
+"""Show nodes, services, tasks, quorum, drift and URLs.
 
 Examples:
     azure-swarm status --watch
@@ -65,7 +65,7 @@ def run(stack: Stack, as_json: bool = False, watch: bool = False) -> int:
 
 
 def _describe(stack: Stack, *, as_json: bool) -> tuple[str, int]:
-    """Ask the swarm and the addresses. Return the text to print, and the exit code."""
+    """Query the swarm and probe the URLs, then return the status text and the exit code."""
     stack.reload()
     outputs = deployed.read_status(stack)
     swarm, error = inspection.inspect_swarm(stack)

@@ -1,6 +1,6 @@
-"""Remove all that the sandbox has on this machine, backups too.
+"""Remove all sandbox resources from this machine, including backups.
 
-This also works when Pulumi's state is lost. The state and the keys stay.
+This works even if Pulumi's state is lost. The state and the keys are kept.
 
 Examples:
     azure-swarm sweep
@@ -14,5 +14,5 @@ COMMAND = Command(Subject.MAINTAIN, scope=Scope.PROJECT)
 
 
 def run(project: projects.Project) -> int:
-    """Remove the containers, networks and volumes of all its stacks."""
+    """Remove the containers, networks and volumes of all stacks in the project's sandbox."""
     return sweep.run_for(project.folder)

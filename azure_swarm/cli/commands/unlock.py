@@ -17,7 +17,10 @@ COMMAND = Command(Subject.MAINTAIN, announces_stack=True)
 
 
 def run(stack: Stack, ask: Callable[[str], str] = getpass.getpass) -> int:
-    """Unlock them. Ask for the key if neither the state nor another manager has it."""
+    """Unlock the swarm managers that autolock has locked.
+
+    Prompt for the unlock key if neither the Pulumi state nor another manager has it.
+    """
     managers = stack.require_swarm().managers
 
     async def unlock(hosts: Hosts, key: str) -> list[str]:

@@ -1,4 +1,4 @@
-"""Create or update the stack, and show what runs.
+"""Create or update the stack, and show its status.
 
 Examples:
     azure-swarm up
@@ -45,7 +45,7 @@ COMMAND = Command(
 )
 
 _ANSWER_SECONDS = 60.0
-# azure-native's words.
+# Part of azure-native's error message for a resource that already exists.
 _EXISTS = "cannot create already existing resource"
 
 
@@ -57,7 +57,10 @@ def run(
     pull: bool = False,
     build: bool = False,
 ) -> int:
-    """Deploy the checkout. On Azure, Pulumi asks first, unless `ask` is false."""
+    """Deploy the current checkout to the stack.
+
+    On Azure, Pulumi asks for confirmation unless `ask` is false.
+    """
     request = image_options.make_request(stack, keep_images, pull, build)
     return deploy(stack, request, ask=ask)
 
@@ -82,7 +85,8 @@ def deploy(stack: Stack, request: requests.Request, *, ask: bool) -> int:
         _explain_failure(stack, report)
         return report.code
 
-    # The state's secrets cost a second, and what follows rarely needs them otherwise.
+    # Decrypting the state takes a second. The steps below rarely need its secrets
+    # unless resources changed or an SSH config is installed.
     needs_keys = report.changes or openssh.list_installed(stack)
     (stack if needs_keys else stack.public).reload()
     rotate_keys.resume(stack)
@@ -111,7 +115,8 @@ def _require_running_hosts_and_dns(stack: Stack) -> None:
         if stopped.blocks:
             raise operate.ToolError(f"{stopped.advice}.")
         if stopped.names:
-            # Azure may have no capacity to start them; then an update can replace them.
+            # Only warn: Azure may have no capacity to start these hosts, and an update
+            # can then replace them.
             terminal.log(f"{stopped.advice}.")
 
 
@@ -121,8 +126,8 @@ def _prepare_state(stack: Stack) -> int:
     if code := repairs.resolve_interruption(stack):
         return code
     releases.import_missing(stack)
-    # Pulumi would refuse to replace a protected machine. If its services would lose
-    # something, the swarm provider refuses instead.
+    # Pulumi would refuse to replace a protected VM. The swarm provider rejects the
+    # replacement instead if it would lose a service's data.
     for urn in protected:
         if code := stack.run("state", "unprotect", urn, "--yes"):
             return code
@@ -138,15 +143,16 @@ def _explain_failure(stack: Stack, report: pulumi_cli.Report) -> None:
 
 
 def _has_added_hosts(changes: Sequence[pulumi_cli.Change]) -> bool:
-    """True if the swarm has more nodes than before."""
+    """Return whether an update created more swarm nodes than it deleted."""
     verbs = [change.verb for change in changes if ":SwarmNode::" in change.urn]
     return verbs.count("created") > verbs.count("deleted")
 
 
 def _update(stack: Stack, *, ask: bool = False) -> pulumi_cli.Report:
-    """Run `pulumi up`, and repeat it if the state can be mended.
+    """Run `pulumi up`, and retry after failures that repairing the state can fix.
 
-    The state may lack resources that exist, or have built images that do not.
+    The state may be missing resources that exist, or may list built images that do not
+    exist on this machine.
     """
     adopted: set[str] = set()
     rebuilt: set[str] = set()

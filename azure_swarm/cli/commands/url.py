@@ -1,4 +1,4 @@
-"""Print the addresses of the applications.
+"""Print the applications' URLs.
 
 Examples:
     azure-swarm url --json
@@ -15,7 +15,7 @@ COMMAND = Command(Subject.LOOK, options=[JSON])
 
 
 def run(stack: Stack, as_json: bool = False) -> int:
-    """Print the addresses and sites in the stack's outputs, one per line."""
+    """Print the URLs of the published ports and sites in the stack outputs, one per line."""
     urls = {}
     for cluster in stack.public.list_chosen():
         prefix = "" if cluster.cluster == stack.cluster else f"{cluster.cluster}/"

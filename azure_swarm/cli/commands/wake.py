@@ -1,4 +1,4 @@
-"""Start the hosts that are stopped, and show what runs.
+"""Start the stopped hosts, and show the stack's status.
 
 Examples:
     azure-swarm wake -s test --cloud azure
@@ -12,12 +12,12 @@ from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(Subject.MAINTAIN, announces_stack=True)
 
-# Longer than after an `up`: hosts that wake must first start their containers.
+# Longer than after `up`, because freshly booted hosts must first start their containers.
 _ANSWER_SECONDS = 300.0
 
 
 def run(stack: Stack) -> int:
-    """Start the stopped machines, managers first, and wait until addresses answer."""
+    """Start the stopped VMs, managers first, and wait until the URLs respond."""
     if not power.wake(stack):
         terminal.log("No machine was stopped.")
     return deployed.wait_and_show(stack, _ANSWER_SECONDS)
