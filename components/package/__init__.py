@@ -1,5 +1,5 @@
-"""The Pulumi package `azure-swarm`: components for programs in any language.
+"""The Pulumi package `azure-swarm`, which provides components to programs in any language.
 
-Their inputs are plain values, as a schema can describe them. Each is a thin layer around
-the components that Python programs use directly.
+Their inputs are plain values, so that a Pulumi schema can describe them. Each component is
+a thin wrapper around the components that Python programs use directly.
 """

@@ -1,4 +1,4 @@
-"""The package's process, which `plugin/pulumi-resource-azure-swarm` starts."""
+"""Entry point of the component provider, started by `plugin/pulumi-resource-azure-swarm`."""
 
 import sys
 
@@ -7,11 +7,12 @@ from azure_swarm.providers.kit import constructor
 
 
 def main() -> None:
-    """Serve the package until Pulumi ends it."""
-    # At once, so that `pulumi install` is all that a machine needs before a `destroy`.
+    """Run the component provider until Pulumi stops it."""
+    # Install the plugins at startup, so that a machine needs only `pulumi install` before a
+    # `destroy`.
     plugins.install()
 
-    # First, since it also shortens the import below.
+    # This comes first because it also speeds up the import below.
     speed.tune_process()
     from azure_swarm.components.package import plugin
 

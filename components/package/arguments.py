@@ -1,4 +1,4 @@
-"""Turns the inputs that a program sends into the checked arguments of a component."""
+"""Converts the inputs that a program sends into a component's validated arguments."""
 
 import dataclasses
 import typing
@@ -12,9 +12,9 @@ from azure_swarm.components import cluster_settings, inputs
 from azure_swarm.components.package import component
 from azure_swarm.compose import scalars
 
-# The components keep these secret themselves, and no message shows them.
+# The components mark these inputs as secret themselves, and messages never show them.
 _SECRET_FIELDS = ("registry_accounts", "secrets", "env_files")
-# Each of its values stays as secret as it came.
+# Each value in this map is secret only if the program passed it as a secret.
 _VARIABLES = "variables"
 _NO_SECRET = "a value that is no secret, since previews and the state show it"
 
@@ -24,7 +24,10 @@ def read(
     name: str,
     given: Mapping[str, Any],
 ) -> inputs.Options:
-    """Return the arguments. Raise an `InputError` with the names that programs use."""
+    """Validate a program's inputs and return them as the component's arguments object.
+
+    Raise an `InputError` that names the invalid inputs in camelCase, as programs do.
+    """
     try:
         return _make_arguments(kind, given)
     except inputs.InputError as error:
@@ -46,7 +49,7 @@ def _make_arguments(
         owner: {} for owner in (args, *groups.values())
     }
 
-    # All groups at once, so that the error has all mistakes.
+    # Validate all option groups together, so that one error reports every mistake.
     with inputs.Checks(kind.__name__) as checks:
         for key in sorted(given.keys() - fields.keys()):
             checks.require("every input", key, f"one of {', '.join(sorted(fields))}")
@@ -71,7 +74,10 @@ def _is_secret(value: object) -> bool:
 
 
 def _convert(field: component.Field, value: object) -> object:
-    """Return a value as components take it: an unknown one is an output, which few accept."""
+    """Convert an input value from the provider protocol to the form that components accept.
+
+    An unknown value becomes a Pulumi output, which only a few inputs allow.
+    """
     if isinstance(value, dict):
         return {key: _convert(field, item) for key, item in value.items()}
     if isinstance(value, tuple):
@@ -90,7 +96,7 @@ def _convert(field: component.Field, value: object) -> object:
 
 
 def _find_item_type(hint: Any) -> Any:
-    """Return the type that lists, maps, rules and unions have innermost."""
+    """Return the innermost type of a hint, unwrapping lists, maps, `Annotated` and unions."""
     while arguments := typing.get_args(hint):
         is_map = typing.get_origin(hint) in (dict, Mapping)
         hint = arguments[1] if is_map else arguments[0]

@@ -1,4 +1,4 @@
-"""What the components of the package have in common: how they declare inputs and outputs."""
+"""The base class of the package's components, and helpers to list their inputs and outputs."""
 
 import dataclasses
 import inspect
@@ -16,14 +16,15 @@ PACKAGE = "azure-swarm"
 
 
 class Component(pulumi.ComponentResource):
-    """A component whose inputs are the fields of its `args`, which are `inputs.Options`.
+    """Base class for components whose inputs and outputs are derived from type annotations.
 
-    A field that is a group of options stands for all fields of that group. The outputs
-    are the fields of `outputs`, which each class declares as a TypedDict.
+    The inputs are the fields of the constructor's `args`, an `inputs.Options` class. A
+    field that is an option group is expanded into the fields of that group. The outputs are
+    the fields of `outputs`, which each subclass declares as a TypedDict.
     """
 
     left_out: ClassVar[tuple[str, ...]] = ()
-    """The fields of its groups that are no inputs, and keep their defaults."""
+    """Fields of the option groups that are not exposed as inputs and keep their defaults."""
 
     def __init__(
         self,
@@ -44,18 +45,21 @@ class Component(pulumi.ComponentResource):
 
 @dataclasses.dataclass(frozen=True)
 class Field:
-    """An input or an output."""
+    """The description of one input or output of a component."""
 
     owner: type
-    """The class that has it."""
+    """The class that declares the field."""
     name: str
     hint: Any
     default: object
-    """`dataclasses.MISSING` if it is required; None if only its docstring names a default."""
+    """The default value, or `dataclasses.MISSING` if the field is required.
+
+    It is None if the default is stated only in the field's docstring.
+    """
 
 
 def make_token(kind: type) -> str:
-    """Return the name of a component or an object type in Pulumi."""
+    """Return the Pulumi type token of a component or an object type."""
     return f"{PACKAGE}:index:{kind.__name__}"
 
 
@@ -66,7 +70,7 @@ def get_args_class(kind: type[Component]) -> type[inputs.Options]:
 
 
 def find_groups(args: type) -> dict[str, type]:
-    """Return the fields that are groups of options."""
+    """Return the fields of an arguments class that are nested option groups."""
     return {
         name: hint
         for name, hint in inputs.read_hints(args).items()
@@ -75,7 +79,7 @@ def find_groups(args: type) -> dict[str, type]:
 
 
 def list_inputs(kind: type[Component]) -> dict[str, Field]:
-    """List the inputs of a component, by their names in programs."""
+    """Return a component's inputs, keyed by the camelCase names that programs use."""
     args = get_args_class(kind)
     groups = find_groups(args)
     fields = {}
@@ -88,12 +92,12 @@ def list_inputs(kind: type[Component]) -> dict[str, Field]:
 
 
 def list_outputs(kind: type[Component]) -> dict[str, Field]:
-    """List the outputs of a component, by their names in programs."""
+    """Return a component's outputs, keyed by the camelCase names that programs use."""
     return list_fields(inspect.get_annotations(kind)["outputs"])
 
 
 def list_fields(owner: type) -> dict[str, Field]:
-    """List the attributes that a class declares, by their names in programs."""
+    """Return the fields of a class, keyed by the camelCase names that programs use."""
     defaults: dict[str, object] = {}
     if dataclasses.is_dataclass(owner):
         for declared in dataclasses.fields(owner):

@@ -1,4 +1,4 @@
-"""A whole environment as one component. Its inputs are the settings of our own program."""
+"""A whole environment as one component, whose inputs are azure-swarm's stack settings."""
 
 import dataclasses
 from collections.abc import Mapping
@@ -14,14 +14,17 @@ _Files = dict[Annotated[str, validators.application_name], str]
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class EnvironmentOptions(cluster_settings.CommonOptions):
-    """What the environment as a whole has."""
+    """Options that apply to the whole environment."""
 
     applications: _Files = dataclasses.field(default_factory=dict)
-    """The compose file of each application, by name. Paths begin in the program's folder."""
+    """The path of each application's compose file, keyed by application name.
+
+    Paths are relative to the program's folder.
+    """
 
     @property
     def compose_files(self) -> dict[str, str]:
-        """The compose files by application."""
+        """The path of each compose file, keyed by application name."""
         return self.applications
 
 
@@ -36,15 +39,15 @@ class EnvironmentOutputs(outputs.NetworkOutputs, outputs.SwarmOutputs):
     """Outputs of an `Environment`."""
 
     urls: Mapping[str, pulumi.Output[str]]
-    """The addresses of the published ports, by service and port, such as `web_page:80`."""
+    """The URLs of the published ports, keyed by service and port, such as `web_page:80`."""
     registry: pulumi.Output[str]
-    """The server of the registry for images that are built here."""
+    """The server name of the private registry that built images are pushed to."""
 
 
 class Environment(component.Component):
-    """Network, load balancer, hosts, registry, swarm, and the applications on it."""
+    """A whole environment: network, load balancer, hosts, registry, swarm and applications."""
 
-    # The setting of this name runs Prometheus, which only our own program has.
+    # The `monitoring` setting deploys Prometheus, which only the program in stacks/ does.
     left_out = ("monitoring",)
 
     outputs: EnvironmentOutputs
@@ -59,7 +62,8 @@ class Environment(component.Component):
         for warning in args.list_warnings():
             pulumi.warn(warning, self)
 
-        # It takes over a `Cluster` of its name, which has the same names on Azure.
+        # The alias adopts an existing top-level `Cluster` with the same name, because both
+        # use the same resource names on Azure.
         before = pulumi.Alias(parent=pulumi.ROOT_STACK_RESOURCE)
         child = pulumi.ResourceOptions(parent=self, aliases=[before])
         cluster_args = cluster_settings.make_arguments(args, f"{name}-registry", child)

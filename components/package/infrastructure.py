@@ -1,4 +1,4 @@
-"""The parts of an environment on Azure, for programs that combine them in their own way."""
+"""Network, host and registry components, for programs that assemble their own environment."""
 
 import dataclasses
 from typing import Annotated, TypedDict
@@ -25,22 +25,22 @@ class NetworkArgs(inputs.Options):
     ports: _Ports = ()
     """The TCP ports that a load balancer forwards from the internet to the hosts."""
     udp_ports: _Ports = ()
-    """The UDP ports that it forwards."""
+    """The UDP ports that the load balancer forwards from the internet to the hosts."""
     zones: plan_options.Zones = ()
-    """The zones of its public address, fixed when that is created."""
+    """The availability zones of the load balancer's public IP address, fixed at creation."""
     tags: cluster_settings.Tags = dataclasses.field(default_factory=dict)
-    """Tags of all resources, also of hosts and registries, beside project and environment."""
+    """Tags for all resources, including hosts and registries, besides project and environment."""
 
 
 class NetworkOutputs(outputs.NetworkOutputs):
     """Outputs of a `Network`."""
 
     address: pulumi.Input[str]
-    """The load balancer's public address; empty without ports."""
+    """The load balancer's public IP address, or empty if no ports are forwarded."""
 
 
 class Network(component.Component):
-    """Resource group, virtual network, the operators' way in, and a load balancer."""
+    """A resource group, a virtual network, SSH access for operators, and a load balancer."""
 
     outputs: NetworkOutputs
 
@@ -84,33 +84,33 @@ class HostArgs(inputs.Options):
     """Arguments of a `Host`."""
 
     network: Network
-    """The network that it joins."""
+    """The network that the host joins."""
     host_options: options.HostOptions
     size: Annotated[str, validators.size] = plans.SIZE
     """The VM size. A change replaces the host."""
     zone: Annotated[str, validators.zone] = ""
     """The availability zone; empty for none. A change replaces the host."""
     standby: bool = False
-    """Whether the load balancer sends it no connections."""
+    """Whether the host is on standby, which means that it receives no load balancer traffic."""
     labels: _Labels = dataclasses.field(default_factory=dict)
-    """The labels of its node in a swarm, for placement constraints."""
+    """The labels of the host's swarm node, for use in placement constraints."""
     drained: bool = False
-    """Whether its node takes no tasks. They move first."""
+    """Whether the host's swarm node is drained. Its tasks first move to other nodes."""
 
 
 class HostOutputs(TypedDict):
     """Outputs of a `Host`."""
 
     hostName: str
-    """Its name, which ends in its generation."""
+    """The host name. Its suffix, the generation, distinguishes the host from its replacement."""
     privateIp: pulumi.Output[str]
-    """Its address on the subnet."""
+    """The host's private IP address."""
     resourceId: pulumi.Output[str]
-    """The machine's id on Azure."""
+    """The VM's Azure resource ID."""
 
 
 class Host(component.Component):
-    """A virtual machine that runs Docker. A new one joins its swarm before the old one leaves."""
+    """A VM that runs Docker. A replacement VM joins the swarm before the old VM leaves."""
 
     left_out = ("monitoring",)
 
@@ -143,7 +143,7 @@ class RegistryArgs(inputs.Options):
     """Arguments of a `Registry`."""
 
     network: Network
-    """The network whose resource group it joins."""
+    """The network in whose resource group the registry is created."""
     registry_options: private_registry.RegistryOptions
 
 
@@ -151,13 +151,13 @@ class RegistryOutputs(TypedDict):
     """Outputs of a `Registry`."""
 
     server: pulumi.Output[str]
-    """The address that the names of its images begin with."""
+    """The registry's server name, which is the prefix of its image names."""
     resourceId: pulumi.Output[str]
-    """Its id on Azure."""
+    """The registry's Azure resource ID."""
 
 
 class Registry(component.Component):
-    """An Azure Container Registry, with an account that pushes images and one that pulls."""
+    """An Azure Container Registry, with separate credentials for pushing and pulling images."""
 
     left_out = ("registry_kind", "registry_size")
 

@@ -1,4 +1,4 @@
-"""The outputs that several components have."""
+"""Output types that several components of the package share."""
 
 import typing
 from typing import TypedDict
@@ -13,35 +13,35 @@ class Node(TypedDict):
     """A host of the swarm."""
 
     name: str
-    """Its name, which ends in its generation."""
+    """The host name. Its suffix, the generation, distinguishes the host from its replacement."""
     role: str
-    """manager or worker."""
+    """The host's role in the swarm: manager or worker."""
     privateIp: str
-    """Its address on the subnet."""
+    """The host's private IP address."""
     zone: str
-    """Its availability zone; empty for none."""
+    """The host's availability zone, or empty if it has no zone."""
 
 
 class NetworkOutputs(TypedDict):
-    """What operators need to reach the hosts."""
+    """The network outputs that operators need to connect to the hosts."""
 
     resourceGroupName: pulumi.Input[str]
-    """The resource group."""
+    """The name of the resource group."""
     jumpHost: pulumi.Input[str]
-    """The address of the jump host; empty without one."""
+    """The address of the SSH jump host, or empty if there is no jump host."""
     caPublicKey: pulumi.Input[str]
-    """The authority that has signed the SSH keys of all hosts."""
+    """The public key of the CA that signed the SSH keys of all hosts."""
     operatorKey: pulumi.Input[str]
     """A secret: the private SSH key of the user azureuser."""
 
 
 class SwarmOutputs(TypedDict):
-    """What operators need to know of a swarm."""
+    """The swarm outputs that operators need: the hosts and the unlock key."""
 
     nodes: list[Node]
-    """The hosts."""
+    """The hosts of the swarm."""
     unlockKey: pulumi.Input[str]
-    """A secret: the key that managers need after a restart; empty without `autolock`."""
+    """The secret key that unlocks managers after a restart, or empty if `autolock` is off."""
 
 
 def describe_network(created: network.ClusterNetwork) -> NetworkOutputs:

@@ -1,4 +1,4 @@
-"""What the package offers to Pulumi: its schema, and a constructor of its components."""
+"""Defines the Pulumi package: its schema and the function that constructs its components."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -28,7 +28,7 @@ COMPONENTS = (
 
 
 def make_package() -> constructor.Package:
-    """Return the package."""
+    """Return the package's schema and component constructor, ready to serve to Pulumi."""
     described = schema.make_schema(__version__, COMPONENTS, [outputs.Node])
     return constructor.Package(described, construct)
 
@@ -39,7 +39,7 @@ def construct(
     given: Mapping[str, Any],
     opts: pulumi.ResourceOptions,
 ) -> constructor.Constructed:
-    """Declare a component."""
+    """Declare a component of the given Pulumi type, and return it with its outputs."""
     kinds: dict[str, Any] = {component.make_token(kind): kind for kind in COMPONENTS}
     if token not in kinds:
         raise pulumi.RunError(

@@ -1,4 +1,4 @@
-"""The package's schema, from which Pulumi checks YAML programs and writes SDKs."""
+"""Builds the package's schema, which Pulumi uses to check YAML programs and generate SDKs."""
 
 import ast
 import dataclasses
@@ -15,7 +15,8 @@ from azure_swarm.components.package import component
 _SCALARS = {str: "string", int: "integer", bool: "boolean"}
 _LANGUAGES = {
     "go": {
-        # Pulumi names every local SDK so. No such server is asked.
+        # Pulumi uses this form of import path for every local SDK. The server is never
+        # contacted.
         "importBasePath": "example.com/pulumi-azure-swarm/sdk/go/azureswarm",
         # Without this, there is no type for a list of hosts.
         "generateResourceContainerTypes": True,
@@ -30,7 +31,7 @@ def make_schema(
     components: Sequence[type[component.Component]],
     objects: Sequence[type],
 ) -> dict[str, Any]:
-    """Return the schema of components, and of the TypedDicts that their outputs have."""
+    """Return the Pulumi schema for the components and the TypedDicts used in their outputs."""
     resources = {}
     for kind in components:
         taken = component.list_inputs(kind)
@@ -77,7 +78,8 @@ def _describe_fields(fields: Mapping[str, component.Field]) -> dict[str, Any]:
         text = " ".join(docstrings[field.owner].get(field.name, "").split())
         for other_key, other in fields.items():
             text = text.replace(f"`{other.name}`", f"`{other_key}`")
-        # Only in the text: an SDK would send the default of the release that it is from.
+        # The default appears only in the description. If the schema declared it, an SDK
+        # would keep sending the default of the release that it was generated from.
         if field.default and field.default is not dataclasses.MISSING:
             text += f" Default: {json.dumps(field.default)}."
         described[key] = {**_describe_type(field.hint), "description": text}
@@ -92,7 +94,8 @@ def _describe_type(hint: Any) -> dict[str, Any]:
     if origin in (dict, Mapping):
         return {"type": "object", "additionalProperties": _describe_type(arguments[1])}
     if origin is not None:
-        # A type with rules, an optional one, an output, or the first of a union.
+        # Unwrap `Annotated`, an optional type or an output. For a union, use the first
+        # member.
         return _describe_type(arguments[0])
     if hint in _SCALARS:
         return {"type": _SCALARS[hint]}
@@ -101,14 +104,17 @@ def _describe_type(hint: Any) -> dict[str, Any]:
 
 
 def _read_docstrings(owner: type) -> dict[str, str]:
-    """Return the texts below the attributes of a class and its bases: Python drops them."""
+    """Return the attribute docstrings of a class and its bases, keyed by attribute name.
+
+    They are parsed from the source, because Python does not keep them at runtime.
+    """
     if not owner.__module__.startswith("azure_swarm."):
         return {}
     node = ast.parse(inspect.getsource(owner)).body[0]
     assert isinstance(node, ast.ClassDef)
 
     texts: dict[str, str] = {}
-    # A TypedDict does not know its bases.
+    # Read the base classes from the source, because a TypedDict does not keep them.
     for name in map(ast.unparse, node.bases):
         texts |= _read_docstrings(operator.attrgetter(name)(inspect.getmodule(owner)))
     for pair in itertools.pairwise(node.body):

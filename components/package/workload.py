@@ -1,4 +1,4 @@
-"""A swarm of hosts that a program has declared one by one, and an application on it."""
+"""Components that form a swarm from individually declared hosts and deploy applications."""
 
 import dataclasses
 from collections.abc import Mapping
@@ -24,9 +24,9 @@ class SwarmArgs(inputs.Options):
     """Arguments of a `Swarm`."""
 
     managers: Annotated[tuple[infrastructure.Host, ...], validators.not_empty]
-    """1, 3, 5 or 7 hosts. A new swarm begins on the first one."""
+    """The 1, 3, 5 or 7 manager hosts. A new swarm is initialized on the first host."""
     workers: tuple[infrastructure.Host, ...] = ()
-    """The other hosts."""
+    """The worker hosts."""
     swarm_inputs: swarm_cluster.SwarmInputs
 
 
@@ -73,7 +73,7 @@ class Swarm(component.Component):
         self.outputs = outputs.describe_swarm(self.inner)
 
     def find_engine(self) -> int | None:
-        """Return the major version of the oldest engine; None if none is known."""
+        """Return the oldest major Docker Engine version among the hosts, or None if unknown."""
         versions = []
         for host in self.hosts:
             own = host.args.host_options
@@ -86,19 +86,22 @@ class ApplicationArgs(inputs.Options):
     """Arguments of an `Application`."""
 
     swarm: Swarm
-    """The swarm that it runs on."""
+    """The swarm that the application runs on."""
     compose_files: Annotated[tuple[str, ...], validators.not_empty]
-    """Its files, of which later ones override earlier ones. Paths begin in the program's folder."""
+    """The paths of the application's compose files, relative to the program's folder.
+
+    Later files override earlier files.
+    """
     registry: infrastructure.Registry | None = None
-    """The registry for the images that it builds."""
+    """The registry that the application's built images are pushed to."""
     variables: _Variables = dataclasses.field(default_factory=dict)
-    """The values of variables in the files. A value may be a secret or an output."""
+    """Values for the variables in the compose files. A value may be a secret or an output."""
     secrets: dict[str, pulumi.Input[str]] = dataclasses.field(default_factory=dict)
-    """The values of its secrets by name, in place of their files."""
+    """Values for the application's secrets, keyed by name. They replace the secrets' files."""
     registry_accounts: _Accounts = dataclasses.field(default_factory=dict)
-    """The accounts for other registries, as user:password by server."""
+    """Credentials for other registries, as user:password, keyed by server."""
     compose_allow_outside: bool = False
-    """Whether paths in a file may lead out of its folder."""
+    """Whether a compose file may refer to paths outside its own folder."""
     service_inputs: compose_stack.ServiceInputs
 
 
@@ -106,11 +109,11 @@ class ApplicationOutputs(TypedDict):
     """Outputs of an `Application`."""
 
     images: Mapping[str, pulumi.Output[str]]
-    """The image of every service, with its digest if it was built here."""
+    """The image of every service. Images that this program builds include their digest."""
 
 
 class Application(component.Component):
-    """The images, networks, configs, secrets and services of a compose file."""
+    """Deploys the images, networks, configs, secrets and services of a compose file."""
 
     outputs: ApplicationOutputs
 
