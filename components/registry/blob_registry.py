@@ -1,10 +1,10 @@
-"""A private registry on a host of its own.
+"""A private registry that runs on a dedicated host and stores images in Azure Blob Storage.
 
-Its images are blobs, so the host can be replaced at any time.
+The images are not stored on the host, so it can be replaced at any time.
 
-Hosts pull by a private address, which a load balancer holds, from a registry that is
-read-only. Images are pushed to a second one, which only the host itself can reach: the
-connection goes through SSH (docs/adr/registry.md).
+The host runs two registry containers. Swarm nodes pull from a read-only container through
+the private IP address of a load balancer. Images are pushed through an SSH tunnel to a
+second container, which listens only on localhost (docs/adr/registry.md).
 """
 
 import hashlib
@@ -33,40 +33,47 @@ class BlobRegistryArgs(TypedDict):
     """Arguments of a `BlobRegistry`."""
 
     network: network.ClusterNetwork
-    """The network that it joins; port 443 must be one of its `inside_ports`."""
+    """The network that the registry's host joins. Its `inside_ports` must include 443."""
     address: str
-    """The address by which hosts pull images: free, and in their subnet."""
+    """The private IP address that hosts pull images from. It must be free and in their subnet."""
     registry_options: NotRequired[private_registry.RegistryOptions]
-    """The size of its host, and a text whose changes give both accounts new passwords."""
+    """The VM size of the registry's host, and the trigger for rotating both passwords."""
     host_options: NotRequired[options.HostOptions]
-    """Image, disk, engine and upgrades of its host."""
+    """The OS image, disk, Docker Engine and upgrade options of the registry's host."""
     zone_redundant: NotRequired[bool]
-    """Whether images are kept in several zones; fixed when they are created, default no."""
+    """Whether the image storage is zone-redundant, which is fixed at creation; default no."""
     protect: NotRequired[bool]
     """Whether the images are protected from `destroy`; default no."""
 
 
 class BlobRegistry(pulumi.ComponentResource):
-    """The registry, as `container_image.Registry` describes it."""
+    """A self-hosted registry backed by Azure Blob Storage.
+
+    It implements the `container_image.Registry` protocol.
+    """
 
     server: pulumi.Output[str]
-    """The address that the names of its images begin with."""
+    """The registry's private IP address, which is the prefix of its image names."""
     push_login: Mapping[str, pulumi.Input[str]]
-    """The account that pushes images, at an address of the operator's own machine."""
+    """The credentials for pushing images through a forwarded port on the operator's machine."""
     pull_login: Mapping[str, pulumi.Input[str]]
-    """The account that nodes pull images with. It cannot push."""
+    """The read-only credentials that nodes use to pull images."""
     authorities: Mapping[str, pulumi.Input[str]]
-    """The authority that signed the registry's certificate and nothing else."""
+    """The CA certificate to trust, keyed by server.
+
+    This CA signed the registry's TLS certificate and nothing else.
+    """
     docker: docker.Provider
     """A Docker provider that is logged in with `push_login`."""
     resource_id: pulumi.Output[str]
-    """The id on Azure of the storage account with the images, whose logs differ from
-    those of a registry there.
+    """The Azure resource ID of the storage account that holds the images.
+
+    Its logs differ from the logs of an Azure Container Registry.
     """
     forwards: pulumi.Output[dict[str, str]]
-    """Where that address of the operator's machine ends: the registry's host and a port."""
+    """The SSH port forward for pushes: maps the local address to the registry's host and port."""
     addresses: Mapping[str, pulumi.Output[str]]
-    """The private address of that host, by its name."""
+    """The private IP address of the registry's host, keyed by host name."""
 
     def __init__(
         self,
@@ -130,7 +137,8 @@ class BlobRegistry(pulumi.ComponentResource):
         self.forwards = local_address.apply(lambda local: {local: end})
         self.addresses = {host.host_name: host.private_ip}
 
-        # From here on, names have the host's generation: what is on a new host is new.
+        # The resource names below include the host's generation, so these resources are
+        # created again on a replacement host.
         settings: Any = {
             **vars(host.access),
             "addresses": self.addresses,
@@ -171,7 +179,7 @@ class BlobRegistry(pulumi.ComponentResource):
         tls = {"CERTIFICATE": certificate.certificate, "KEY": certificate.private_key}
         servers = [self._run("pull", reader, tls), self._run("push", writer, {})]
 
-        # Docker's engine uses no TLS on this machine either.
+        # Use plain HTTP, as Docker Engine does for a registry on localhost.
         plain_address = pulumi.Output.concat("http://", local_address)
         login = {**self.push_login, "serveraddress": plain_address}
         self.docker = container_image.create_provider(
@@ -187,9 +195,10 @@ class BlobRegistry(pulumi.ComponentResource):
         account: str,
         server: pulumi.Input[str],
     ) -> tuple[dict[str, pulumi.Input[str]], sdk.HostText]:
-        """Create an account, and return its login and its line in the registry's file.
+        """Create a registry user, and return its credentials and its htpasswd entry.
 
-        A rotation makes another one. Pulumi deletes the old one when all services have the new one.
+        A rotation creates a new user. Pulumi deletes the old user after all services have
+        the new credentials.
         """
         digest = hashlib.sha256(self._rotation.encode()).hexdigest()
         name = f"{account}-{digest[:6]}" if self._rotation else account
@@ -214,9 +223,9 @@ class BlobRegistry(pulumi.ComponentResource):
         line: sdk.HostText,
         tls: Mapping[str, pulumi.Output[str]],
     ) -> sdk.Container:
-        """Run the registry for an account.
+        """Declare the registry container for either the pull user or the push user.
 
-        The one with a certificate is for hosts, and read-only.
+        If `tls` is given, the container is read-only and serves the swarm's hosts.
         """
         args: sdk.ContainerArgs = {
             "host": self._host_name,
@@ -224,9 +233,10 @@ class BlobRegistry(pulumi.ComponentResource):
             "spec": distribution.make_spec(self._store, account, tls),
         }
         if tls:
-            # Services start as soon as their images are pushed, and the old host leaves.
+            # Wait until the load balancer uses this host. Services start as soon as their
+            # images are pushed, and the old host is then removed.
             args["ready_seconds"] = self._balancer.ready_seconds
-        # Without accounts, the registry would create one.
+        # If the htpasswd file were missing, the registry would create a default user.
         after_account = pulumi.ResourceOptions(depends_on=[line])
         opts = pulumi.ResourceOptions.merge(self._on_host, after_account)
         return sdk.Container(f"{self._host_name}-{account}", args, opts)

@@ -1,4 +1,4 @@
-"""The content of a build context, without what .dockerignore excludes."""
+"""Hashes a Docker build context, skipping the files that .dockerignore excludes."""
 
 import hashlib
 import os
@@ -11,7 +11,7 @@ from azure_swarm.compose import dockerignore, errors, local_folders
 Entry = os.DirEntry[str]
 
 FILES = ".dockerfiles"
-"""The folder in the project for the logs of builds, and for the text of inline Dockerfiles."""
+"""The project folder in which build logs and inline Dockerfiles are stored."""
 
 _HASH_DIGITS = 12
 _BLOCK = 2**20
@@ -22,7 +22,7 @@ def hash_context(
     extra: Sequence[str] = (),
     dockerfile: pathlib.Path | None = None,
 ) -> str:
-    """Return a hash of `extra` and of a context's names, contents and executable bits."""
+    """Hash a build context's file names, contents and executable bits, together with `extra`."""
     try:
         ignored = dockerignore.Ignored(dockerignore.find_file(context, dockerfile))
     except errors.FileError as error:
@@ -55,7 +55,7 @@ def _list_entries(
     ignored: dockerignore.Ignored,
     prefix: str = "",
 ) -> Iterator[tuple[str, Entry]]:
-    """List what is in a folder, without what editors, systems and programs leave there."""
+    """List a folder recursively, skipping ignored files and editor, OS or tool leftovers."""
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
         name = f"{prefix}{entry.name}"
         if entry.name == FILES or local_folders.is_leftover(entry.name):

@@ -1,4 +1,4 @@
-"""An image that is built here, pushed to the private registry and known by its digest."""
+"""An image that is built locally, pushed to the private registry and referenced by digest."""
 
 import hashlib
 import os
@@ -17,41 +17,42 @@ from azure_swarm.engine_api import names
 _TYPE = "azure-swarm:components:ContainerImage"
 _TAG_DIGITS = 12
 _LAST_LINES = 20
-# The engine uses an account for Docker Hub only with this address.
+# Docker Engine uses Docker Hub credentials only if they have this server address.
 _DOCKER_HUB = "https://index.docker.io/v1/"
 _FILES = pathlib.Path(build_context.FILES)
-"""The folder for the logs of builds, and for inline Dockerfiles, which must be files.
+"""The folder for build logs and for inline Dockerfiles, which must be written to files.
 
-It is in the project, since a preview compares the paths, which must be the same on every machine.
+It is inside the project because a preview compares the paths, so they must be the same on
+every machine.
 """
 
 
 @runtime_checkable
 class Registry(Protocol):
-    """What the program needs from a registry, whoever runs it."""
+    """The interface that every kind of container registry provides to the program."""
 
     @property
     def server(self) -> pulumi.Output[str]:
-        """The address that the names of its images begin with."""
+        """The registry's server name, which is the prefix of its image names."""
 
     @property
     def push_login(self) -> Mapping[str, pulumi.Input[str]]:
-        """The account that pushes images: username, password and serveraddress.
+        """The credentials for pushing images: username, password and serveraddress.
 
-        The address may differ from `server`, if images are pushed by another way than
-        hosts pull them.
+        The server address may differ from `server` if pushes take a different route than
+        pulls.
         """
 
     @property
     def pull_login(self) -> Mapping[str, pulumi.Input[str]]:
-        """The account that nodes pull images with, in the same format.
+        """The credentials that nodes use to pull images, in the format of `push_login`.
 
-        It need not be able to push.
+        They do not need permission to push.
         """
 
     @property
     def authorities(self) -> Mapping[str, pulumi.Input[str]]:
-        """By server, the authority in PEM form to trust; empty if the system trusts it."""
+        """The CA certificate (PEM) to trust for each server, or empty if system CAs suffice."""
 
     @property
     def docker(self) -> docker.Provider:
@@ -59,16 +60,16 @@ class Registry(Protocol):
 
     @property
     def resource_id(self) -> pulumi.Output[str] | None:
-        """The id on Azure, for logs and locks; None if the registry is somebody else's."""
+        """The Azure resource ID for logs and locks, or None for an external registry."""
 
 
 class ContainerImageArgs(TypedDict):
     """Arguments of a `ContainerImage`."""
 
     registry: Registry
-    """The registry that it is pushed to."""
+    """The registry that the image is pushed to."""
     repository: Annotated[str, validators.repository]
-    """Its name in the registry, such as shop/web."""
+    """The image's repository name in the registry, such as shop/web."""
     context: str
     """The build context, a folder."""
     dockerfile: NotRequired[str]
@@ -80,31 +81,33 @@ class ContainerImageArgs(TypedDict):
     target: NotRequired[str]
     """The stage to build; default the last one."""
     options: NotRequired[Mapping[str, Any]]
-    """Other arguments of pulumi-docker's build, and the places of `additional_contexts`
-    by name; default none.
+    """Additional options for pulumi-docker's build; default none.
+
+    Give `additional_contexts` as a map from context name to location.
     """
     platform: NotRequired[str]
-    """What it is built for, such as linux/amd64, unless `options` say so; default the
-    processor of the machine that builds it.
+    """The target platform, such as linux/amd64; default the build machine's architecture.
+
+    A platform in `options` takes precedence.
     """
     after: NotRequired["ContainerImage"]
     """An image that is pushed first, so that common layers are sent once; default none."""
 
 
 class ContainerImage(pulumi.ComponentResource):
-    """`reference` is server/repository@digest.
+    """Builds an image, pushes it to a registry, and exposes its digest in `reference`.
 
-    The tag is a hash of the context, so old versions stay for rollbacks.
+    The tag is a hash of the build context, so old versions remain available for rollbacks.
     """
 
     reference: pulumi.Output[str]
     """The image with its digest: server/repository@digest."""
     digest: pulumi.Output[str]
-    """The digest."""
+    """The digest of the pushed image."""
     content_hash: str
     """The hash of everything that the image is built from."""
     pushed: docker.RegistryImage
-    """The image in the registry."""
+    """The Pulumi resource that pushes the image to the registry."""
 
     def __init__(
         self,
@@ -124,7 +127,7 @@ class ContainerImage(pulumi.ComponentResource):
         log.unlink(missing_ok=True)
 
         def show_log(_failure: pulumi.ErrorHookArgs) -> bool:
-            # The error of a build names only the command.
+            # A build error names only the failed command, so show the end of the log too.
             if log.is_file():
                 lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
                 head = f"The build of '{name}' failed. The end of its log:"
@@ -153,8 +156,9 @@ class ContainerImage(pulumi.ComponentResource):
                 hooks=pulumi.ResourceHookBinding(
                     on_error=[pulumi.ErrorHook(f"{name}-log", show_log)]
                 ),
-                # Another platform builds the image anew, unless the state has none. Such
-                # an image was built for the right one, or its hosts could not run it.
+                # A changed platform rebuilds the image, unless the state records no
+                # platform. Such an image already has the right platform, or its hosts could
+                # not run it.
                 ignore_changes=["build.platform"],
                 replacement_trigger=args.get("platform"),
             ),
@@ -175,7 +179,7 @@ class ContainerImage(pulumi.ComponentResource):
         self.digest = self.pushed.sha256_digest
         path = f"/{repository}@"
         self.reference = pulumi.Output.concat(registry.server, path, self.digest)
-        # Without waiting for the build, so the state has it after a failure too.
+        # These outputs do not wait for the build, so they are stored even if it fails.
         self.register_outputs(facts)
 
 
@@ -185,7 +189,7 @@ def hash_content(name: str, args: ContainerImageArgs) -> str:
 
 
 def find_pushed_digest(name: str, content_hash: str) -> str:
-    """Return the digest of an image that Pulumi will not build again; otherwise empty."""
+    """Return the digest from the last update if the image needs no rebuild, or an empty string."""
     build = last_update.find("docker:index/remoteImage:RemoteImage", f"{name}-build")
     push = last_update.find("docker:index/registryImage:RegistryImage", f"{name}-push")
     is_pushed = push.get("triggers") == {
@@ -208,7 +212,8 @@ def _prepare_build(
         text = args.get("dockerfile_inline")
         dockerfile = context / name_of_file
         if text:
-            # The name depends on the text, since programs may run at once.
+            # Name the file after its content, because several programs may run
+            # concurrently.
             digest = hashlib.sha256(text.encode()).hexdigest()
             dockerfile = _FILES / digest[:_TAG_DIGITS]
             _FILES.mkdir(exist_ok=True)
@@ -217,8 +222,8 @@ def _prepare_build(
             expected = f"a folder with a {name_of_file}"
             checks.require("context", args["context"], expected)
 
-    # Paths are relative to the project, where the plugin runs: two checkouts of one
-    # commit build one image.
+    # Make paths relative to the project, where the plugin runs, so that two checkouts of
+    # the same commit build the same image.
     options = dict(args.get("options", {}))
     if contexts := options.get("additional_contexts"):
         options["additional_contexts"] = [
@@ -236,9 +241,9 @@ def _hash_content(
     dockerfile: pathlib.Path,
     options: Mapping[str, Any],
 ) -> str:
-    """Return a hash of all that an image is built from.
+    """Return a hash of an image's build inputs: contexts, Dockerfile, arguments and options.
 
-    A default platform is not in it, as it was not always set.
+    The default platform is excluded, because earlier releases did not set it.
     """
     extra = [
         dockerfile.read_text(encoding="utf-8", errors="backslashreplace"),
@@ -258,7 +263,7 @@ def make_login(
     server: str,
     account: pulumi.Input[str],
 ) -> dict[str, pulumi.Input[str]]:
-    """Return an account, given as user:password, in the format of the Engine API."""
+    """Convert user:password credentials to the Docker Engine API's registry auth format."""
     secret = pulumi.Output.secret(account)
     return {
         "username": secret.apply(lambda text: text.partition(":")[0]),
@@ -273,9 +278,9 @@ def create_provider(
     parent: pulumi.Resource,
     depends_on: Sequence[pulumi.Resource] = (),
 ) -> docker.Provider:
-    """Create a Docker provider that is logged in with an account."""
-    # Without some password, a preview that does not know a new one could not compare
-    # the images.
+    """Create a Docker provider that authenticates to a registry with the given credentials."""
+    # A preview does not know a new password. Use a placeholder, because the provider cannot
+    # compare images without a password.
     given: pulumi.Output[str] = pulumi.Output.from_input(login["password"])
     password = given.apply(
         lambda text: "unknown" if pulumi.contains_unknowns(text) else text,
@@ -286,8 +291,8 @@ def create_provider(
         "username": login["username"],
         "password": password,
     }
-    # Without it, the SDK would put this machine's DOCKER_HOST into the state, which
-    # others share. The plugin reads the variable itself.
+    # Without an explicit host, the SDK would write this machine's DOCKER_HOST to the shared
+    # state. The plugin reads that environment variable itself.
     host: Any = pulumi.Output.from_input(None)
     opts = pulumi.ResourceOptions(parent=parent, depends_on=list(depends_on))
     return docker.Provider(name, registry_auth=[account], host=host, opts=opts)

@@ -14,49 +14,55 @@ from azure_swarm.providers.swarm import sdk
 
 @dataclasses.dataclass(frozen=True)
 class ImageSource(inputs.Options):
-    """A cluster whose images others run."""
+    """A source cluster whose images other clusters copy and run."""
 
     name: str
-    """What messages call it, such as 'stack test'."""
+    """The name of the source cluster in messages, such as 'stack test'."""
     images: pulumi.Input[Mapping[str, pulumi.Input[str]]]
-    """The images that it runs, with their digests, by service such as `shop_web`."""
+    """The source cluster's images, with digests, keyed by service name such as `shop_web`."""
     login: pulumi.Input[Mapping[str, pulumi.Input[str]]]
-    """The account that pulls them, in the format of the Engine API."""
+    """The credentials for pulling the source images, in the Docker Engine API's format."""
     connection: sdk.Provider | None = None
-    """The way to a registry that only hosts reach; default none."""
+    """The swarm provider to use if only hosts can reach the source registry; default none."""
 
 
 class CopiedImageArgs(TypedDict):
     """Arguments of a `CopiedImage`."""
 
     registry: container_image.Registry
-    """The registry that it is copied to."""
+    """The destination registry."""
     repository: Annotated[str, validators.repository]
-    """Its name there, such as shop/web."""
+    """The repository name in the destination registry, such as shop/web."""
     digest: NotRequired[Annotated[str, validators.digest]]
-    """The digest of an image that the registry has, or that the other cluster runs;
-    default what that runs.
+    """The digest of the image; default the digest that the source cluster runs.
+
+    The image must already be in the destination registry or run in the source cluster.
     """
     source: NotRequired[ImageSource]
-    """The other cluster; default none, so the registry must have the image."""
+    """The cluster to copy the image from; default none.
+
+    Without a source, the image must already be in the destination registry.
+    """
     service: NotRequired[str]
-    """The service whose image the other cluster has, such as `shop_web`; default the
-    name of the copy.
+    """The source service, such as `shop_web`, whose image is copied.
+
+    The default is the name of this component.
     """
     platforms: NotRequired[Sequence[str]]
-    """What is copied of an image that is named by a tag, such as linux/amd64; default all."""
+    """The platforms to copy, such as linux/amd64, if the source is a tag; default all."""
 
 
 class CopiedImage(pulumi.ComponentResource):
-    """It has the name of a service such as `shop_web`.
+    """Copies a service's image from another cluster into the private registry.
 
-    Images that were copied before stay for rollbacks.
+    The component is named after the service, such as `shop_web`. Earlier copies remain
+    available for rollbacks.
     """
 
     reference: pulumi.Output[str]
     """The image with its digest: server/repository@digest."""
     digest: pulumi.Output[str]
-    """The digest."""
+    """The digest of the copied image."""
 
     def __init__(
         self,
@@ -91,7 +97,7 @@ class CopiedImage(pulumi.ComponentResource):
                 "authorities": [*registry.authorities.values()],
                 "platforms": args.get("platforms"),
             },
-            # Once it can be reached.
+            # Wait until the destination registry is reachable.
             pulumi.ResourceOptions(
                 parent=self,
                 depends_on=[registry.docker],
@@ -111,9 +117,10 @@ def _choose(
     images: Mapping[str, str],
     present: str,
 ) -> str:
-    """Return the image to copy.
+    """Return the reference of the image to copy.
 
-    One that the other cluster does not run must be in the registry already.
+    If the source cluster does not run the requested digest, that image must already be in
+    the destination registry.
     """
     image = images.get(service) or images.get(name, "")
     if digest and not image.endswith(f"@{digest}"):

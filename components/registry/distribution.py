@@ -1,4 +1,4 @@
-"""How the registry program, Distribution, runs: its ports, container and configuration."""
+"""Ports, container spec and configuration of Distribution, the self-hosted registry server."""
 
 import hashlib
 from collections.abc import Mapping
@@ -16,15 +16,16 @@ _IMAGE = (
     "sha256:852b3e4d378c426dda6b318fe9d9bfe8e92a0eccb9926671ec3d3ea17a196696"
 )
 _FOLDER = "/etc/distribution"
-# What the host trusts. On Flatcar, the first folder has only links to the second.
+# The host's trusted CA certificates. On Flatcar, the first folder contains only symlinks
+# into the second.
 _AUTHORITIES = ("/etc/ssl/certs", "/usr/share/ca-certificates")
-# On the host. The registry reads the files of accounts again whenever they change.
+# The host folder for htpasswd files. The registry reloads them whenever they change.
 ACCOUNTS = "/var/lib/azure-swarm/registry"
-# On Sundays, this refuses pushes for half an hour and deletes what no image uses any
-# more. The time is fixed, not how long it takes: while a host is being replaced, the
-# other one's registry must not accept pushes either. A deletion that meets a push could
-# take its layers. The arguments are the configurations for pushes and for that half
-# hour.
+# On Sundays, this script makes the registry read-only for half an hour and runs garbage
+# collection, which could otherwise delete the layers of a concurrent push. The window is
+# fixed, however long the collection takes: during a host replacement, the registry on the
+# other host must reject pushes too. The arguments are the normal configuration and the
+# read-only configuration.
 SERVE = """\
 mode= server= week=
 trap 'kill $server; wait $server || true; exit' TERM
@@ -48,7 +49,8 @@ while :; do
 done
 """
 _SERVE_HOSTS = 'exec registry serve "$1"'
-# The engine's API takes files only as archives, so the container writes them from its variables.
+# The Engine API accepts files only as archives, so the container writes its files from
+# environment variables.
 _WRITE = f"""\
 umask 077
 mkdir -p {_FOLDER}
@@ -58,13 +60,13 @@ printf '%s\\n' "$CLEANING" >CLEANING
 printf '%s\\n' "$CERTIFICATE" >CERTIFICATE
 printf '%s\\n' "$KEY" >KEY
 """
-# Local ports of the operator's machine that no program gets by chance.
+# A port range on the operator's machine that is not used for ephemeral ports.
 _FIRST_PORT = 20_000
 _PORTS = 10_000
 
 
 def choose_push_address(environment: str) -> str:
-    """Return an environment's own address on the operator's machine, for pushes."""
+    """Return the localhost address for image pushes, with a port derived from `environment`."""
     number = int(hashlib.sha256(environment.encode()).hexdigest(), 16)
     return f"127.0.0.1:{_FIRST_PORT + number % _PORTS}"
 
@@ -74,7 +76,10 @@ def make_spec(
     account: str,
     tls: Mapping[str, pulumi.Output[str]],
 ) -> dict[str, Any]:
-    """Return the container for an account. With `tls` it is for hosts, and read-only."""
+    """Return the spec of the registry container for the pull user or the push user.
+
+    If `tls` is given, the registry is read-only and serves the swarm's hosts.
+    """
     for_hosts = bool(tls)
     driver = store.make_driver_config()
 
@@ -97,8 +102,8 @@ def make_spec(
         ],
         "HostConfig": {
             "Binds": [f"{folder}:{folder}:ro" for folder in folders],
-            # Containers with a network of their own cannot reach the service that gives
-            # tokens for the identity.
+            # Only containers on the host network can reach the metadata service, which
+            # issues tokens for the managed identity.
             "NetworkMode": "host",
             "RestartPolicy": {"Name": "always"},
         },
@@ -116,7 +121,7 @@ def make_config(
 
     https://distribution.github.io/distribution/about/configuration
     """
-    # Uploads that are running have some time to end.
+    # The drain timeout gives running uploads time to finish at shutdown.
     http: dict[str, Any] = {"addr": f"127.0.0.1:{PUSH_PORT}", "draintimeout": "60s"}
     if for_hosts:
         http = {
@@ -129,7 +134,7 @@ def make_config(
         "storage": {
             "azure": driver,
             "delete": {"enabled": True},
-            # Hosts need no way to the storage account.
+            # Without redirects, hosts do not need access to the storage account.
             "redirect": {"disable": True},
             "maintenance": {"readonly": {"enabled": read_only}},
         },

@@ -1,4 +1,4 @@
-"""A registry that exists already, with one account that pushes and pulls images."""
+"""An existing external registry, with one set of credentials for pushing and pulling images."""
 
 from collections.abc import Mapping
 from typing import Annotated, TypedDict
@@ -15,28 +15,29 @@ class ExistingRegistryArgs(TypedDict):
     """Arguments of an `ExistingRegistry`."""
 
     server: Annotated[str, validators.registry]
-    """The server as in the names of its images, such as registry.example.org:5000."""
+    """The registry server as it appears in image names, such as registry.example.org:5000."""
     account: pulumi.Input[str]
-    """The account, as user:password."""
+    """The registry credentials, as user:password."""
 
 
 class ExistingRegistry(pulumi.ComponentResource):
-    """The registry. `destroy` leaves it and its images alone."""
+    """An existing external registry. `destroy` does not delete the registry or its images."""
 
     server: pulumi.Output[str]
-    """The address that the names of its images begin with."""
+    """The registry's server name, which is the prefix of its image names."""
     push_login: Mapping[str, pulumi.Input[str]]
-    """The account that pushes images, in the format of the Engine API: username,
-    password and serveraddress.
+    """The credentials for pushing images, in the Docker Engine API's format.
+
+    The keys are username, password and serveraddress.
     """
     pull_login: Mapping[str, pulumi.Input[str]]
-    """The account that nodes pull images with: the same one."""
+    """The credentials that nodes use to pull images. They are the same as `push_login`."""
     authorities: Mapping[str, str]
-    """Empty: the cluster's `registry_authorities` has those of registries that exist already."""
+    """Always empty. Set an existing registry's CA in the cluster's `registry_authorities`."""
     resource_id: None
-    """None, since the registry is somebody else's."""
+    """Always None, because this stack does not manage the registry."""
     docker: docker.Provider
-    """A Docker provider that is logged in."""
+    """A Docker provider that is logged in to the registry."""
 
     def __init__(
         self,

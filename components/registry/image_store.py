@@ -1,6 +1,6 @@
-"""The blob container that holds a registry's images, and the identity that may change it.
+"""The blob container for a registry's images, and the managed identity that may write to it.
 
-There is no key.
+Access with storage account keys is disabled.
 """
 
 import dataclasses
@@ -21,27 +21,27 @@ _ROLE = (
     "ba92f5b4-2d11-453d-a403-e96b0029c9fe"
 )
 _CONTAINER = "images"
-# An account's name has at most 24 characters, with its prefix and the hash.
+# A storage account name has at most 24 characters, including the prefix and the hash.
 _READABLE = 10
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class ImageStore:
-    """Where images are, and as whom to reach them."""
+    """The storage account for a registry's images, and the managed identity that accesses it."""
 
     account_name: pulumi.Output[str]
     account_id: pulumi.Output[str]
-    """The account's id on Azure.
+    """The storage account's Azure resource ID.
 
-    It is known once all parts exist. So a lock that uses it is deleted before them, as
-    Azure requires.
+    The output also depends on the blob container and the role assignment. A lock that uses
+    the ID is therefore deleted before them, as Azure requires.
     """
     endpoint: pulumi.Output[str]
-    """The URL of the account's blobs."""
+    """The URL of the storage account's blob endpoint."""
     identity_id: pulumi.Output[str]
-    """The id of the identity on Azure, known once it may read and write."""
+    """The managed identity's Azure resource ID, which resolves after its role is assigned."""
     client_id: pulumi.Output[str]
-    """The id by which a program chooses the identity."""
+    """The client ID with which a process selects the managed identity."""
 
     def make_driver_config(self) -> pulumi.Output[dict[str, Any]]:
         """Return the configuration of the registry's storage driver."""
@@ -51,8 +51,8 @@ class ImageStore:
                 "container": _CONTAINER,
                 "serviceurl": known[1].rstrip("/"),
                 "credentials": {"type": "default_credentials"},
-                # Azure copies each pushed layer to its place. By default, the driver
-                # gives up after a second.
+                # Azure copies each pushed layer to its final path. By default, the driver
+                # waits only a second for that copy.
                 "max_retries": 50,
             }
         )
@@ -66,8 +66,11 @@ def create_store(
     redundant: bool,
     protect: bool,
 ) -> ImageStore:
-    """Create account and container, and an identity that may read, write and delete there."""
-    # Azure refuses another redundancy, and another account would be empty.
+    """Create a storage account, a blob container for images, and a managed identity.
+
+    The identity may read, write and delete blobs in the container.
+    """
+    # Azure rejects a change of redundancy, and a replacement account would be empty.
     fixed = resources.make_options(
         parent,
         protect=protect,
@@ -80,7 +83,7 @@ def create_store(
         account_name=names.make_global_name("st", name, place.group, _READABLE),
         kind="StorageV2",
         sku={"name": "Standard_ZRS" if redundant else "Standard_LRS"},
-        # Identities only: neither keys nor anonymous clients.
+        # Allow access only with an identity, not with account keys or anonymously.
         allow_shared_key_access=False,
         allow_blob_public_access=False,
         allow_cross_tenant_replication=False,
@@ -118,7 +121,7 @@ def create_store(
     blobs = account.primary_endpoints.apply(lambda endpoints: str(endpoints.blob))
     endpoint = resources.keep_known(f"{name}-endpoint", account, blobs, parent)
 
-    # Azure wants a UUID. This one is the same in every run.
+    # A role assignment's name must be a UUID. This UUID is the same in every run.
     role_name = pulumi.Output.all(container.id, principal_id).apply(
         lambda known: str(uuid.uuid5(uuid.NAMESPACE_URL, "/".join(known)))
     )

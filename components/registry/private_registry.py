@@ -1,4 +1,4 @@
-"""Azure Container Registry, with an account that pushes images and one that only pulls."""
+"""Azure Container Registry, with credentials for pushing and read-only credentials for pulling."""
 
 import dataclasses
 import enum
@@ -17,48 +17,50 @@ from azure_swarm.components.host import plans
 from azure_swarm.components.registry import container_image
 from azure_swarm.providers.swarm import sdk
 
-# What the accounts may do in every repository (docs/adr/registry.md).
+# The permissions of the two tokens in every repository (docs/adr/registry.md).
 _PULL = ("content/read", "metadata/read")
 _PUSH = (*_PULL, "content/write", "content/delete")
-# By azure-native's names of the clouds.
+# Registry domains, keyed by azure-native's name for each cloud.
 _DOMAINS = {"usgovernment": "azurecr.us", "china": "azurecr.cn"}
 
 
 class RegistryKind(enum.StrEnum):
-    """Who runs the private registry."""
+    """The available implementations of the private registry."""
 
     ACR = "acr"
-    """Azure, as a container registry."""
+    """Azure Container Registry, which Azure manages."""
     BLOB = "blob"
-    """We, on a host that keeps images as blobs."""
+    """A self-hosted registry that stores images in Azure Blob Storage."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class RegistryOptions(inputs.Options):
-    """The private registry."""
+    """Settings of the private container registry."""
 
     registry_kind: Annotated[str, validators.one_of(*RegistryKind)] = RegistryKind.ACR
-    """acr for Azure Container Registry, or blob for a registry on a host of its own
-    that keeps its images in a storage account (docs/registry.md).
+    """The type of the private registry: acr or blob.
+
+    acr is Azure Container Registry. blob is a self-hosted registry on a dedicated host,
+    which stores its images in a storage account (docs/registry.md).
     """
     registry_size: Annotated[str, validators.size] = plans.SIZE
     """The VM size of the registry's host, if `registry_kind` is blob."""
     registry_sku: Annotated[str, validators.one_of("Basic", "Standard", "Premium")] = (
         "Basic"
     )
-    """The tier of an acr: Basic, Standard or Premium."""
+    """The tier of the Azure Container Registry: Basic, Standard or Premium."""
     registry_name: Annotated[str, validators.registry_name] = ""
-    """The name of an acr, unique in all of Azure.
+    """The name of the Azure Container Registry, which must be globally unique.
 
-    If empty, it is derived from subscription, organization, project and stack when the
-    registry is created, and an existing registry keeps its name.
+    If empty, the name is derived from subscription, organization, project and stack when
+    the registry is created, and an existing registry keeps its name.
     """
     registry_rotation: str = ""
-    """Any text. A change gives the registry's accounts new passwords, and restarts no server."""
+    """Any text. Changing it rotates the registry passwords without restarting any server."""
 
     @property
     def has_host(self) -> bool:
-        """True if the registry runs on a host of its own."""
+        """True if the registry is self-hosted on a dedicated VM."""
         return self.registry_kind == RegistryKind.BLOB
 
 
@@ -66,42 +68,42 @@ class PrivateRegistryArgs(TypedDict):
     """Arguments of a `PrivateRegistry`."""
 
     network: resources.Network
-    """The network whose resource group it joins."""
+    """The network in whose resource group the registry is created."""
     registry_options: NotRequired[RegistryOptions]
-    """Tier, name and rotation."""
+    """The registry's tier, name and password rotation trigger."""
     operator_networks: NotRequired[
         Sequence[Annotated[str, validators.operator_network]]
     ]
-    """The networks that may push.
+    """The IP ranges from which images may be pushed; default any network.
 
-    With Premium, only they and the hosts reach the registry; default any network.
+    With the Premium tier, only these ranges and the hosts can reach the registry.
     """
     zone_redundant: NotRequired[bool]
-    """Whether to ask Azure for several zones, which only Premium accepts; fixed when it
-    is created, default no.
+    """Whether to request zone redundancy, which requires the Premium tier; default no.
 
-    By now, Azure keeps the images of every registry in several zones where a region has
-    them.
+    It is fixed at creation. In regions with availability zones, Azure stores the images of
+    every registry in several zones regardless of this input.
     """
     protect: NotRequired[bool]
     """Whether the registry is protected from `destroy`; default no."""
 
 
 class PrivateRegistry(pulumi.ComponentResource):
-    """The registry, its accounts, and a Docker provider that is logged in to it."""
+    """An Azure Container Registry, its credentials, and a Docker provider that is logged in."""
 
     server: pulumi.Output[str]
-    """The address that the names of its images begin with."""
+    """The registry's server name, which is the prefix of its image names."""
     push_login: dict[str, pulumi.Input[str]]
-    """The account that pushes images, in the format of the Engine API: username,
-    password and serveraddress.
+    """The credentials for pushing images, in the Docker Engine API's format.
+
+    The keys are username, password and serveraddress.
     """
     pull_login: dict[str, pulumi.Input[str]]
-    """The account that nodes pull images with, in the same format. It cannot push."""
+    """The read-only credentials that nodes use to pull images, in the format of `push_login`."""
     authorities: Mapping[str, str]
-    """Empty, since hosts trust Azure's certificates."""
+    """Additional CA certificates. Always empty, because hosts trust Azure's certificates."""
     resource_id: pulumi.Output[str]
-    """The registry's id on Azure."""
+    """The registry's Azure resource ID."""
     docker: docker.Provider
     """A Docker provider that is logged in with `push_login`."""
 
@@ -125,7 +127,7 @@ class PrivateRegistry(pulumi.ComponentResource):
         self._place = args["network"].place
         self._rotation = registry_options.registry_rotation
 
-        # The firewall lets in operators and hosts, if it can.
+        # Where possible, the firewall restricts access to operators and hosts.
         public = validators.list_public_networks(args.get("operator_networks", ()))
         sources: list[pulumi.Input[str]] = []
         firewall = {}
@@ -212,9 +214,10 @@ class PrivateRegistry(pulumi.ComponentResource):
         actions: Sequence[str],
         sources: Sequence[pulumi.Input[str]] = (),
     ) -> tuple[dict[str, pulumi.Input[str]], pulumi.Output[str]]:
-        """Create a token with a password, and return its login and its id.
+        """Create a registry token with a password, and return its credentials and resource ID.
 
-        The login is known once the firewall lets `sources` in.
+        The password resolves only after the registry's firewall allows the IP addresses in
+        `sources`.
         """
         name = f"{self._name}-{what}"
         username = f"images-{what}"
@@ -235,7 +238,8 @@ class PrivateRegistry(pulumi.ComponentResource):
             scope_map_id=scope_map.id,
             status="enabled",
             **place,
-            # A refresh finds the passwords here. An update without them would delete them.
+            # A refresh reads the passwords into `credentials`. An update that omitted them
+            # would delete them.
             opts=resources.make_options(self, ignore_changes=["credentials"]),
         )
         password_args: sdk.RegistryPasswordArgs = {
@@ -260,10 +264,10 @@ class PrivateRegistry(pulumi.ComponentResource):
 
 
 def _find_server(wanted_name: str, name: str, server: str) -> str:
-    """Return the server of a container registry, or an empty string if it is unknown.
+    """Return the login server of a container registry, or an empty string if it is unknown.
 
-    A preview does not know that of a new registry, but Azure derives it from
-    the name. An existing registry may have another name than the wanted one.
+    A preview does not know the server of a new registry, so derive it from the name, as
+    Azure does. An existing registry's actual name takes precedence over `wanted_name`.
     """
     if not pulumi.contains_unknowns(server):
         return server
