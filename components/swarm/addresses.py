@@ -1,8 +1,9 @@
-"""Checks whether tasks, services and nodes fit the subnets of their networks. Pure.
+"""Checks that each overlay network has enough IP addresses, without side effects.
 
-On each network, swarm gives an address to every task, to every service in vip mode, and
-to every node that runs such a task; on the network `ingress`, to every node. Tasks that
-get no address wait for one without an error (swarmkit, manager/allocator/network.go).
+On each network, swarm assigns an IP address to every task, to every service in vip mode,
+and to every node that runs one of the tasks. On the `ingress` network, every node needs an
+address. If no address is free, tasks wait without an error (swarmkit,
+manager/allocator/network.go).
 """
 
 import collections
@@ -21,7 +22,7 @@ _RESERVED = 3
 
 @dataclasses.dataclass(frozen=True)
 class _Network:
-    """A network, and how many addresses it needs."""
+    """An overlay network and the number of IP addresses that it needs."""
 
     name: str
     prefix: int
@@ -30,7 +31,7 @@ class _Network:
     services: int
     nodes: int
     successors: int
-    """The tasks and nodes that start before old ones stop."""
+    """The extra IP addresses needed while new tasks and nodes run alongside the old ones."""
 
     @property
     def needed(self) -> int:
@@ -48,7 +49,7 @@ def refuse_full_networks(
 ) -> None:
     """Raise a `ComponentError` that lists every network whose subnet is too small.
 
-    `subnet_size` is the prefix length where the files give no subnet.
+    `subnet_size` is the prefix length of networks that have no subnet in the compose files.
     """
     refusals = [
         f"Network '{network.name}' must have {network.needed} addresses "
@@ -67,7 +68,10 @@ def list_warnings(
     hosts: Sequence[plans.HostPlan],
     subnet_size: int,
 ) -> list[str]:
-    """List the networks without room for new tasks and nodes beside the old ones."""
+    """List warnings about networks with too few IP addresses for a rolling update.
+
+    During an update, new tasks and nodes run alongside the old ones.
+    """
     return [
         f"Network '{network.name}' has {network.available} addresses, "
         f"but needs {network.needed + network.successors} "
@@ -83,7 +87,11 @@ def _list_networks(
     hosts: Sequence[plans.HostPlan],
     subnet_size: int,
 ) -> Iterator[_Network]:
-    """List the networks that services join. The subnet of one that no file declares is unknown."""
+    """List the overlay networks that services join, with the IP addresses that each needs.
+
+    External networks that no compose file defines are skipped, because their subnets are
+    unknown.
+    """
     prefixes = {_INGRESS: subnet_size}
     for model in models.values():
         for spec in model.networks.values():

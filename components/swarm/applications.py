@@ -1,4 +1,4 @@
-"""The applications of a cluster together, read and checked before anything is created."""
+"""Reads and validates all applications of a cluster before any resource is created."""
 
 import dataclasses
 from collections.abc import Iterable, Mapping, Sequence
@@ -30,26 +30,26 @@ _LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
 
 @dataclasses.dataclass(frozen=True)
 class Applications:
-    """What the compose files of a cluster ask for. Each check raises a `ComponentError`."""
+    """The parsed compose applications of a cluster. A failed check raises `ComponentError`."""
 
     files: Mapping[str, compose_stack.ComposeFiles]
-    """The files, by application."""
+    """The parsed compose files, keyed by application name."""
     models: Mapping[str, compose.StackSpec]
-    """Their objects on the swarm, by application."""
+    """The specs of each application's swarm objects, keyed by application name."""
     plan: Sequence[plans.HostPlan]
-    """The hosts, one of them with the label `storage` if the disk for volumes needs it."""
+    """The planned hosts. If a data disk is needed, one host has the `storage` label."""
     on_disk: Mapping[str, Sequence[str]]
-    """The volumes that are on the disk for volumes, by service."""
+    """The names of the volumes on the data disk, keyed by service name."""
     ports: Sequence[int]
-    """The published TCP ports, also those that stay closed to the internet."""
+    """The published TCP ports, including ports that stay closed to the internet."""
     routes: sites.Routes | None = None
-    """What their labels ask of the application `sites`; None if that does not run."""
+    """The proxy routes from the services' Traefik labels, or None if `sites` is off."""
     missing_disk: str = ""
-    """How to get a disk for volumes; empty if there can be one."""
+    """Advice on how to enable a data disk, or empty if the cluster can already have one."""
 
     @property
     def ready_paths(self) -> dict[int, str]:
-        """By port, the path that a service names in its label `azure-swarm.ready`."""
+        """The readiness probe path of each published port, from the `azure-swarm.ready` label."""
         paths = {}
         for model in self.models.values():
             for port in model.published:
@@ -77,7 +77,10 @@ class Applications:
             pulumi.warn(warning)
 
     def refuse_tags(self) -> None:
-        """Refuse images without a digest. Those that are built here get theirs."""
+        """Reject images that are not pinned to a digest.
+
+        Images that the program builds are exempt, because they are pinned automatically.
+        """
         for name, model in self.models.items():
             with inputs.Checks(f"ComposeStack '{name}'") as checks:
                 for service, spec in model.services.items():
@@ -88,7 +91,10 @@ class Applications:
                     checks.require(f"the image of service '{service}'", image, expected)
 
     def refuse_unknown_digests(self, services: Iterable[str], prefix: str) -> None:
-        """Refuse digests for services that build nothing: a typo would have no effect."""
+        """Reject `image_digests` entries that do not name a service with a `build` section.
+
+        Otherwise a misspelled service name would be ignored silently.
+        """
         built = []
         for name, model in self.models.items():
             built += [f"{name}_{service}" for service in model.builds]
@@ -115,7 +121,7 @@ def read(
     env_files: Mapping[str, str] | None = None,
     defaults_version: int = defaults.OLDEST,
 ) -> Applications:
-    """Read the compose file of each application, for these hosts."""
+    """Read each application's compose file and convert it to specs for the planned hosts."""
     stored = env_sources.StoredFiles(env_files)
     rules = defaults.Defaults(defaults_version)
 
@@ -159,7 +165,7 @@ def _convert(
     site_options: built_in.SiteOptions | None,
     disk_name: str,
 ) -> Applications:
-    """Convert the loaded applications, and plan their routes and their disk."""
+    """Convert loaded compose projects to swarm specs, and plan proxy routes and the data disk."""
     engine = images.find_engine(hosts.host_image, hosts.docker_version)
     routes = None
     files = {}
@@ -203,9 +209,10 @@ def join_proxies(
     models: Mapping[str, compose.StackSpec],
     routes: sites.Routes,
 ) -> None:
-    """Put the services that routes lead to on the network of the proxies.
+    """Attach every service that is the target of a route to the reverse proxies' network.
 
-    They get no alias there, so that `web` never means the service of another application.
+    The services have no alias on that network, so a short name such as `web` never resolves
+    to another application's service.
     """
     target = f"net:{sites.NETWORK}"
     for model in models.values():
@@ -220,7 +227,8 @@ def join_proxies(
 def list_published_ports(models: Mapping[str, compose.StackSpec]) -> list[int]:
     """List the published TCP ports.
 
-    Raise a `ComponentError` if two services publish one: the second could never start.
+    Raise a `ComponentError` if two services publish the same port, because the second
+    service could never start.
     """
     publishers: dict[int, str] = {}
     for model in models.values():

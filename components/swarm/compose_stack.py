@@ -1,4 +1,4 @@
-"""A compose file on a swarm: its images, networks, configs, secrets and services."""
+"""Deploys a compose file to a swarm: its images, networks, configs, secrets and services."""
 
 import dataclasses
 import functools
@@ -34,67 +34,71 @@ from azure_swarm.releases import storage as record_storage
 
 @dataclasses.dataclass(frozen=True)
 class ComposeFiles:
-    """Compose files after reading."""
+    """The parsed and converted compose files of one application."""
 
     model: compose.StackSpec
-    """The files' objects on a swarm."""
+    """The specs of the swarm objects that the compose files define."""
     example_secrets: frozenset[str]
-    """Secrets whose file (`*.example`) shows only the form of the value."""
+    """The secrets whose file (`*.example`) is a template rather than a real value."""
 
 
 class ServiceInputs(TypedDict):
-    """How services run. Each is a setting, and an input of `Cluster` and of `ComposeStack`."""
+    """Service options. Each is a stack setting and an input of `Cluster` and `ComposeStack`."""
 
     mirrored_images: NotRequired[Sequence[Annotated[str, validators.image_pattern]]]
-    """Which images of other registries nodes pull from copies in the private one:
-    patterns of full names, such as `*` or `docker.io/library/redis`; default none.
+    """Patterns of external images to mirror into the private registry; default none.
 
-    An image with only a tag is copied for the hosts' processor, one with a digest
-    whole. The preview says what tags mean, which have moved, and how large the copies
-    are.
+    Nodes then pull the mirrored copies. Patterns match full image names, such as `*` or
+    `docker.io/library/redis`. An image with only a tag is copied for the hosts'
+    architecture, and an image with a digest for all its platforms. The preview shows the
+    digest of each tag, which tags have moved, and the size of the copies.
     """
     image_digests: NotRequired[Mapping[str, Annotated[str, validators.digest]]]
-    """The digests (sha256:…) of images that run in place of builds, by service such as
-    `shop_web`; default none. A later `promote` or `rollback` overrides them.
+    """Image digests (sha256:…) to deploy instead of building the images; default none.
+
+    The keys are service names such as `shop_web`. A later `promote` or `rollback` overrides
+    these digests.
     """
     tcp_keepalive: NotRequired[Annotated[bool, inputs.StackDefault(True)]]
-    """Whether tasks send a keepalive over connections that are idle for 10 minutes, if
-    their program uses keepalive; default yes.
+    """Whether tasks send TCP keepalives on connections idle for 10 minutes; default yes.
 
-    Docker forgets a connection to a service's virtual address after 15.
+    This applies only to programs that enable keepalive. Docker drops an idle connection to
+    a service's virtual IP address after 15 minutes.
     """
 
 
 class ImageInputs(TypedDict):
-    """Other places that images come from. Each is an input of `Cluster` and of `ComposeStack`."""
+    """Additional image sources. Each field is an input of `Cluster` and `ComposeStack`."""
 
     registry_accounts: NotRequired[
         Mapping[Annotated[str, validators.registry], pulumi.Input[str]]
     ]
-    """The accounts that nodes pull with from other registries, as user:password by
-    server; default none.
+    """Credentials that nodes use to pull from other registries; default none.
+
+    Each key is a server, and each value is user:password.
     """
     images_from: NotRequired[copied_image.ImageSource]
-    """The cluster whose images run in place of builds; default none."""
+    """A cluster whose images are deployed instead of building new images; default none."""
 
 
 class ComposeStackArgs(ServiceInputs, ImageInputs):
     """Arguments of a `ComposeStack`."""
 
     cluster: swarm_cluster.SwarmCluster
-    """The swarm that it runs on."""
+    """The swarm that the application runs on."""
     model: compose.StackSpec
     """The model that `read_compose_files` returns."""
     registry: NotRequired[container_image.Registry]
-    """The registry for images that are built here; required if there are any.
+    """The registry that built images are pushed to, required if any image is built.
 
-    Nodes may pull others from it too.
+    Nodes may also pull other images from it.
     """
     secrets: NotRequired[Mapping[str, pulumi.Input[str] | None]]
-    """Values of secrets by name, in place of their files; default none."""
+    """Secret values, keyed by name, that replace the secrets' files; default none."""
     external_from: NotRequired[Sequence["ComposeStack"]]
-    """The applications that declare networks, configs and secrets which are external
-    here; default none.
+    """The applications that create this file's `external` objects; default none.
+
+    These objects can be networks, configs and secrets.
     """
     networks: NotRequired[Mapping[str, pulumi.Output[str]]]
     """The ids of networks that the program creates elsewhere, by name; default none."""
@@ -112,19 +116,20 @@ def read_compose_files(
     secrets: Mapping[str, pulumi.Input[str]] | None = None,
     env_files: Mapping[str, str] | None = None,
 ) -> ComposeFiles:
-    """Read compose files, merged as `docker stack deploy -c` merges them.
+    """Read compose files and merge them as `docker stack deploy -c` does.
 
-    `${NAME}` stands for the value in `environment`, by default nothing: a preview must
-    not depend on who runs it. A value may be a Pulumi secret or another output. Paths
-    start in the folder of the first file, and stay there unless `allow_outside`.
-    `secrets` has values in place of the files of secrets. `env_files` is the setting
-    `envFiles`, which `azure-swarm env` writes.
+    `${NAME}` is interpolated from `environment`, which is empty by default so that a
+    preview does not depend on who runs it. A value may be a Pulumi secret or another
+    output. Paths are relative to the first file's folder, and must stay inside it unless
+    `allow_outside` is set. Values in `secrets` replace the secrets' files. `env_files` is
+    the `envFiles` setting, which `azure-swarm env` writes.
 
-    With the major version of the hosts' engine, keys that it would ignore are left out,
-    with a warning. Raise a `ComponentError` that names file and key.
+    If `engine`, the hosts' major Docker version, is given, keys that this version would
+    ignore are dropped with a warning. An invalid file raises a `ComponentError` that names
+    the file and the key.
 
-    Services with swarm-cronjob's labels stay as they are written: only the applications
-    of a `Cluster` are started by its managers.
+    Services with swarm-cronjob's labels are left unchanged, because managers run schedules
+    only for the applications of a `Cluster`.
     """
     with inputs.Checks(f"ComposeStack '{name}'") as checks:
         for path, value in (env_files or {}).items():
@@ -154,7 +159,10 @@ def load_project(
     secrets: Mapping[str, pulumi.Input[str]] | None = None,
     stored: env_sources.StoredFiles | None = None,
 ) -> compose.Project:
-    """Do the first half of `read_compose_files`, after which a project can be changed."""
+    """Load and merge compose files into a project, which may be edited before conversion.
+
+    This is the first step of `read_compose_files`.
+    """
     try:
         return compose.load(
             [pathlib.Path(file) for file in files],
@@ -173,7 +181,10 @@ def load_project(
 
 
 def convert_project(project: compose.Project, engine: int | None) -> ComposeFiles:
-    """Do the second half of `read_compose_files`."""
+    """Convert a loaded compose project to swarm specs and validate them.
+
+    This is the second step of `read_compose_files`.
+    """
     name = project.stack
     owner = f"ComposeStack '{name}'"
     try:
@@ -205,7 +216,7 @@ def create_random_secrets(
     keys: Iterable[str],
     opts: pulumi.ResourceOptions | None,
 ) -> dict[str, pulumi.Output[str]]:
-    """Create values for secrets of an application, whose files are only examples."""
+    """Create random values for an application's secrets whose files are `*.example` templates."""
     return {
         key: sdk.RandomToken(f"{name}_{key}", {"length": 32}, opts).value
         for key in sorted(keys)
@@ -222,7 +233,7 @@ def list_ports(model: compose.StackSpec) -> list[tuple[str, int]]:
 
 
 def list_dependencies(model: compose.StackSpec) -> dict[str, list[str]]:
-    """Return, for each service, the services that it needs."""
+    """Map each service to the services in its `depends_on`."""
     return {
         service: sorted(set(model.depends_on.get(service, {})) & set(model.services))
         for service in model.services
@@ -230,12 +241,12 @@ def list_dependencies(model: compose.StackSpec) -> dict[str, list[str]]:
 
 
 def list_entries(model: compose.StackSpec) -> list[str]:
-    """List the global services that publish ports, and that no other service needs.
+    """List the entry points: global services that publish ports and that no service depends on.
 
-    They are updated after all others. Swarm replaces their outdated tasks whenever
-    something changes on their nodes, such as the networks, whatever the update's
-    parallelism (swarmkit, orchestrator/global). An update at the same time as others
-    could so stop all entries of an application at once.
+    They are updated after all other services. Swarm replaces their outdated tasks whenever
+    something changes on their nodes, such as a network, regardless of the update's
+    parallelism (swarmkit, orchestrator/global). Updating them together with other services
+    could therefore stop all entry points of an application at once.
     """
     needed = set().union(*list_dependencies(model).values())
     published = {port.service for port in model.published} - needed
@@ -247,7 +258,7 @@ def list_entries(model: compose.StackSpec) -> list[str]:
 
 
 def order_services(name: str, model: compose.StackSpec) -> dict[str, list[str]]:
-    """Return the services in order, each with those that it needs.
+    """Return the services in dependency order, each mapped to the services it depends on.
 
     Raise a `ComponentError` if there is a cycle.
     """
@@ -256,9 +267,10 @@ def order_services(name: str, model: compose.StackSpec) -> dict[str, list[str]]:
 
 
 def order_stacks(models: Mapping[str, compose.StackSpec]) -> dict[str, list[str]]:
-    """Return the applications in order, each with those whose objects it uses as external.
+    """Return the applications in dependency order, each mapped to its dependencies.
 
-    Raise a `ComponentError` if there is a cycle.
+    An application depends on the applications that create its `external` networks, configs
+    and secrets. Raise a `ComponentError` if there is a cycle.
     """
     declared: dict[str, set[str]] = {}
     for name, model in models.items():
@@ -280,7 +292,7 @@ def order_stacks(models: Mapping[str, compose.StackSpec]) -> dict[str, list[str]
 
 
 def _sort_by_needs(needs: Mapping[str, list[str]], rule: str) -> dict[str, list[str]]:
-    """Return the entries, each after those that it needs. Refuse a cycle with `rule`."""
+    """Sort a dependency map topologically. A cycle raises an error that starts with `rule`."""
     try:
         order = list(graphlib.TopologicalSorter(needs).static_order())
     except graphlib.CycleError as error:
@@ -290,30 +302,31 @@ def _sort_by_needs(needs: Mapping[str, list[str]], rule: str) -> dict[str, list[
 
 
 class ComposeStack(pulumi.ComponentResource):
-    """The objects that `docker stack deploy` would create, each a resource with a diff
-    of its own.
+    """Deploys an application like `docker stack deploy`, with one Pulumi resource per object.
 
-    The result depends on the previous state: a service that was rolled back stays so until
-    its source changes.
+    Each object therefore has its own diff. The result depends on the previous state: a
+    rolled-back service stays rolled back until its source changes.
     """
 
     services: dict[str, sdk.Service]
-    """The services, by their names in the file."""
+    """The service resources, keyed by their names in the compose file."""
     images: dict[str, pulumi.Output[str]]
-    """The image of every service, with its digest if it was built here."""
+    """The image of every service. Images that this program builds include their digest."""
     built_images: dict[str, pulumi.Output[str]]
-    """Those that were built, here or for another cluster, by service such as `shop_web`.
+    """The images built by this or another cluster, keyed by service name such as `shop_web`.
 
-    In a component with another name, each is also under that: `prod-shop_web`.
+    If the component's name differs from the application's, each image is also listed under
+    the component's name, such as `prod-shop_web`.
     """
     ports: list[tuple[str, int]]
     """The published TCP ports, each with the name of its service on the swarm."""
     ids: dict[str, pulumi.Output[str]]
-    """The ids of the networks, configs and secrets that services here can refer to,
-    such as `net:shop_front`.
+    """The IDs of the networks, configs and secrets that this application's services can use.
+
+    The keys are references such as `net:shop_front`.
     """
     object_names: dict[str, pulumi.Output[str]]
-    """The names on the swarm of these configs and secrets."""
+    """The actual swarm names of the configs and secrets, with the same keys as `ids`."""
 
     def __init__(
         self,
@@ -420,9 +433,10 @@ class ComposeStack(pulumi.ComponentResource):
         )
 
     def _make_name(self, key: str) -> str:
-        """Return a name like those on the swarm.
+        """Return the resource name `<application>_<key>`, following Docker's stack naming.
 
-        The name of an application has no "_", so no other one gets it.
+        Application names cannot contain "_", so the names of two applications never
+        collide.
         """
         return f"{self._name}_{key}"
 
@@ -431,11 +445,12 @@ class ComposeStack(pulumi.ComponentResource):
         args: Mapping[str, Any],
         options: pulumi.ResourceOptions,
     ) -> tuple[Any, pulumi.ResourceOptions]:
-        """Return the inputs and options of a resource that keep its secret texts secret."""
+        """Return a resource's inputs and options with sensitive strings marked as secrets."""
         keys = secret_values.list_secret_inputs(args)
         if not keys:
             return args, options
-        # If a value only becomes secret, there is no update, and so no new output.
+        # Mark the outputs too: making an unchanged value secret triggers no update, so the
+        # provider would not return a new, secret output.
         secret = pulumi.ResourceOptions(additional_secret_outputs=keys)
         hidden = secret_values.hide(args, self._args["model"].outputs)
         return hidden, options.merge(secret)
@@ -446,7 +461,10 @@ class ComposeStack(pulumi.ComponentResource):
         needed: Sequence[pulumi.Resource],
         earlier: Sequence[sdk.Service],
     ) -> None:
-        """Create a service if the needed ones succeed, and once the earlier ones have ended."""
+        """Declare a service that is deployed after the `needed` and `earlier` resources.
+
+        The `needed` resources must succeed. The `earlier` services only have to finish.
+        """
         name = self._make_name(service)
         written = self._args["model"].services[service]
         update = self._cluster.update
@@ -469,11 +487,12 @@ class ComposeStack(pulumi.ComponentResource):
             )
 
         if view.ports:
-            # A service takes a port only from services of its own program.
+            # A service may take over a published port only from a service of the same
+            # Pulumi project and stack.
             program = f"{pulumi.get_project()}/{pulumi.get_stack()}"
             spec["Labels"] = {**spec["Labels"], engine_names.PROGRAM_LABEL: program}
 
-        # On the network of the host, Docker refuses these sysctls.
+        # Docker rejects these sysctls on the host network.
         targets = [network["Target"] for network in view.networks]
         has_vip = view.endpoint_mode == "vip" and "net:host" not in targets
         if has_vip and self._args.get("tcp_keepalive", True):
@@ -515,7 +534,10 @@ class ComposeStack(pulumi.ComponentResource):
         source: str,
         secret_parts: Collection[str],
     ) -> tuple[ApiObject, record.Hold | None]:
-        """Return a spec with the parts that a rollback has restored, if that still holds."""
+        """Apply a rollback that is still in effect to a service spec.
+
+        Return the spec and the rollback's record, or the unchanged spec and None.
+        """
         update = self._cluster.update
         hold = update.record.holds.get(spec["Name"])
         if hold is None:
@@ -545,7 +567,7 @@ class ComposeStack(pulumi.ComponentResource):
     def _restore_config(
         self, application: str, content: Mapping[str, Any]
     ) -> dict[str, str]:
-        """Return a reference to a config with some content, and declare it if necessary."""
+        """Return a reference to a swarm config with this content, declaring it if necessary."""
         for reference, declared in self._cluster.update.config_inputs.items():
             if reference in self.ids and versions.select_content(declared) == content:
                 break

@@ -1,4 +1,4 @@
-"""What a preview says about the ports that face the internet, and about the others. Pure."""
+"""Builds preview messages about ports open or closed to the internet, without side effects."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
@@ -9,7 +9,7 @@ from azure_swarm.engine_api import databases
 
 
 class Exposure:
-    """Compares what the load balancer will forward with the files, the setting and the state."""
+    """Compares planned load balancer ports with the compose files, `publicPorts` and the state."""
 
     def __init__(
         self,
@@ -18,7 +18,7 @@ class Exposure:
         public_ports: Sequence[str | int],
         before: Collection[port_lists.Port],
     ) -> None:
-        """`before` has the ports that it forwards already."""
+        """Classify the ports, given in `before` the ports that the load balancer forwards now."""
         self._entries = public_ports
         self._named = port_lists.read_list(public_ports)
         self._before = set(before)
@@ -39,11 +39,12 @@ class Exposure:
                     self._databases[port.key] = kind
 
         self._new = self._open - self._before - self._named
-        # No advice leaves a new database open, so it does not matter which one is followed.
+        # Every suggested `publicPorts` value omits newly opened database ports, so it is
+        # safe to follow any of the suggestions.
         self._safe = self._open - (self._new & self._databases.keys())
 
     def list_warnings(self) -> Iterator[str]:
-        """List the ports that open or close, and entries of the setting without effect."""
+        """List warnings about ports that open or close, and unused `publicPorts` entries."""
         published = set()
         for (service, protocol), ports in self._groups.items():
             keys = {port.key for port in ports}
@@ -68,7 +69,7 @@ class Exposure:
                 )
 
     def list_notes(self) -> Iterator[str]:
-        """List how to reach the TCP ports that only the setting keeps closed."""
+        """List hints on how to connect to TCP ports that only `publicPorts` keeps closed."""
         for (service, protocol), ports in self._groups.items():
             closed = [port for port in ports if port.key not in self._open]
             closed = [port for port in closed if not port.is_local]
@@ -80,7 +81,7 @@ class Exposure:
                 )
 
     def _list_opened(self, service: str, new: set[port_lists.Port]) -> Iterator[str]:
-        """Warn of the ports of a service that open although the setting does not name them."""
+        """List warnings about a service's newly opened ports that `publicPorts` does not list."""
         if risky := new - self._safe:
             kind = self._databases[min(risky)]
             yield (
@@ -96,7 +97,7 @@ class Exposure:
 
 
 def _name(ports: Collection[port_lists.Port]) -> str:
-    """Return ports of one protocol for a message, such as `UDP port 53`."""
+    """Format ports of one protocol for a message, such as `UDP port 53`."""
     protocol, _ = min(ports)
     numbers = sorted(number for _, number in ports)
     return f"{protocol.upper()} {published_ports.name_ports(numbers)}"

@@ -1,4 +1,7 @@
-"""Which hosts and ports get the load balancer's traffic, and what it cannot reach. Pure."""
+"""Plans the load balancer's backend hosts and forwarded ports, without side effects.
+
+The plan includes warnings about published ports that clients cannot reach.
+"""
 
 import dataclasses
 from collections.abc import Collection, Iterator, Mapping, Sequence
@@ -9,28 +12,28 @@ from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import placement, port_lists
 from azure_swarm.compose.published_ports import name_ports
 
-# Each port takes one rule, and Azure allows no more for a network interface.
+# Azure's limit on load balancer rules per network interface. Each port needs one rule.
 _MOST_RULES = 300
 
 
 @dataclasses.dataclass(frozen=True)
 class Forwarding:
-    """What the load balancer forwards."""
+    """The planned backend hosts, forwarded ports and health probes of the load balancer."""
 
     pool: Sequence[str]
-    """The hosts that receive traffic."""
+    """The names of the hosts in the load balancer's backend pool."""
     tcp_ports: Sequence[int]
-    """The TCP ports."""
+    """The forwarded TCP ports."""
     udp_ports: Mapping[str, Sequence[int]]
-    """The UDP ports, by service."""
+    """The forwarded UDP ports, keyed by service name."""
     udp_probes: Mapping[int, int]
-    """By UDP port, the TCP port that is ready on the same hosts."""
+    """Maps a UDP port to a TCP port on the same hosts that serves as its health probe."""
     notes: Sequence[str]
-    """Why hosts receive traffic although their role does not."""
+    """Messages that explain why hosts receive traffic although their role normally does not."""
     warnings: Sequence[str]
-    """The published ports that clients may not reach, or reach against the file's will."""
+    """Warnings about ports that may be unreachable, or are public despite the compose file."""
     held_udp_ports: Sequence[int] = ()
-    """The UDP ports that are closed only because they always were."""
+    """The UDP ports that stay closed only because they were closed in earlier deployments."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -41,15 +44,18 @@ class _Publisher:
     ports: Sequence[compose.PublishedPort]
     tasks: int
     hosts: Sequence[str]
-    """The hosts that can run it."""
+    """The names of the hosts that can run the service."""
 
     def list_ports(self, protocol: str, mode: str = "") -> list[int]:
-        """List the numbers of its ports with a protocol, in one mode or in all."""
+        """List the service's published ports for a protocol, optionally in one publish mode."""
         ports = [port for port in self.ports if port.protocol == protocol]
         return sorted({port.published for port in ports if mode in ("", port.mode)})
 
     def find_probe(self, port: compose.PublishedPort) -> int | None:
-        """Return a TCP port that the same hosts serve, if possible with the same number."""
+        """Return a TCP port of this service to use as the health probe for a UDP port.
+
+        The same hosts must serve both ports. The same port number is preferred.
+        """
         candidates = self.list_ports("tcp", port.mode)
         if port.published in candidates:
             return port.published
@@ -63,14 +69,14 @@ def make_forwarding(
     public_ports: Sequence[str | int] = (port_lists.AUTO,),
     closed_udp_ports: Collection[int] = (),
 ) -> Forwarding:
-    """Return what the load balancer needs to reach the services on these hosts.
+    """Plan the backend pool, ports and probes that the load balancer needs for the services.
 
-    It forwards what `public_ports` names. With `auto` there, the files decide about the
-    other ports, with two exceptions. `open_ports` are the TCP ports that it forwards
-    already: they may have clients, so they stay open whatever their address. And
-    `closed_udp_ports` stay closed.
+    The ports in `public_ports` are forwarded. If that list contains `auto`, the compose
+    files decide about the other ports, with two exceptions. `open_ports`, the TCP ports
+    that are already forwarded, may have clients and stay open regardless of their bind
+    address. `closed_udp_ports` stay closed.
 
-    Raise a `ComponentError` if Azure cannot forward so many TCP ports.
+    Raise a `ComponentError` if the number of TCP ports exceeds Azure's limit.
     """
     named = port_lists.read_list(public_ports)
     kept = {("tcp", number) for number in open_ports}
@@ -146,7 +152,7 @@ def _refuse_too_many(
     publishers: Sequence[_Publisher],
     open_ports: Collection[int],
 ) -> None:
-    """Refuse more TCP ports than Azure forwards, unless as many are open already."""
+    """Raise an error if the TCP ports exceed both Azure's limit and the number already open."""
     counts = {one.name: len(one.list_ports("tcp")) for one in publishers}
     total = sum(counts.values())
     if total > max(_MOST_RULES, len(open_ports)):
@@ -161,11 +167,12 @@ def _refuse_too_many(
 def _drop_closed_ports(
     publishers: Sequence[_Publisher],
 ) -> tuple[list[_Publisher], list[str]]:
-    """Return the services with only the ports that are forwarded, and warnings of the others."""
+    """Remove the ports that Azure cannot forward, and return the services and warnings."""
     room = _MOST_RULES - sum(len(other.list_ports("tcp")) for other in publishers)
     remaining = []
     warnings = []
-    # Small services first, so that a wide range does not close their ports.
+    # Services with few UDP ports come first, so that a large range cannot use up their
+    # rules.
     for publisher in sorted(publishers, key=lambda other: len(other.list_ports("udp"))):
         if sctp := publisher.list_ports("sctp"):
             warnings.append(
@@ -187,12 +194,12 @@ def _drop_closed_ports(
 
 
 def _is_shared(port: compose.PublishedPort, publishers: Sequence[_Publisher]) -> bool:
-    """True if several services publish a UDP port, so that no probe of one fits."""
+    """True if several services publish a UDP port, so no single service's health probe applies."""
     return sum(port.published in other.list_ports("udp") for other in publishers) > 1
 
 
 def _list_unreached(publisher: _Publisher, pool: set[str]) -> Iterator[str]:
-    """List why the traffic to a service may not arrive at a task."""
+    """List warnings about why load balancer traffic may not reach a service's tasks."""
     name = publisher.name
     numbers = sorted({port.published for port in publisher.ports})
     if numbers and not publisher.tasks:
@@ -202,7 +209,7 @@ def _list_unreached(publisher: _Publisher, pool: set[str]) -> Iterator[str]:
     udp = publisher.list_ports("udp", "host")
     tcp = publisher.list_ports("tcp", "host")
     outside = [host for host in publisher.hosts if host not in pool]
-    # A host has room for only one task with a port in host mode.
+    # A host can run only one task that publishes a given port in host mode.
     if (tcp or udp) and publisher.tasks <= len(outside):
         yield (
             f"Clients cannot reach {name_ports(tcp or udp)} of {name} if it runs only on "

@@ -1,7 +1,7 @@
-"""Checks whether planned hosts can run the services of compose files. Pure.
+"""Checks whether the planned hosts can run the compose services, without side effects.
 
-Services that can never run are refused, and risks are warnings. Facts that are unknown
-before the deployment (ids and addresses of nodes, unlisted VM sizes) are not checked.
+A service that can never run causes an error, and a risk causes a warning. Facts that are
+unknown before the deployment (node IDs, IP addresses, unlisted VM sizes) are not checked.
 """
 
 import collections
@@ -37,18 +37,18 @@ class PlannedService(Service):
         self.file_ports = file_ports
         self.host_ports = [port for port in file_ports if port.mode == "host"]
         self.suitable = suitable
-        """The hosts that can run a task, if they run nothing else."""
+        """The hosts that could run a task of this service if they ran nothing else."""
         self.number = len(suitable) if self.is_on_every_node else self.tasks.low
-        """How many tasks must find room at the same time."""
+        """The number of the service's tasks that must fit on the hosts at the same time."""
 
 
 def plan_services(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
 ) -> list[PlannedService]:
-    """Return every service with its hosts, in the order of the models."""
+    """Return every service with the hosts that can run it, in the order of `models`."""
     services = []
-    # Most services need the same of a host, so they share one search.
+    # Most services have the same requirements, so cache the suitable hosts.
     by_needs: dict[str, list[plans.HostPlan]] = {}
     for stack, model in models.items():
         ports = collections.defaultdict(list)
@@ -84,7 +84,7 @@ def list_warnings(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
 ) -> list[str]:
-    """List what may go wrong with the services on these hosts."""
+    """List warnings about services that match no host, or whose start-first updates would hang."""
     warnings: list[str] = []
     for service in plan_services(models, hosts):
         suitable = service.suitable
@@ -118,7 +118,10 @@ def can_run(spec: ApiObject, host: plans.HostPlan) -> bool:
 
 
 def find_offer(host: plans.HostPlan) -> dict[str, float]:
-    """Return what a host has, by the keys of reservations; nothing if its size is unknown."""
+    """Return a host's CPU and memory capacity, keyed like Docker's resource reservations.
+
+    The result is empty if the VM size is unknown.
+    """
     capacity = sizes.find_capacity(host.size)
     return {_CPUS: capacity.cpus * _NANO, _MEMORY: capacity.memory} if capacity else {}
 
@@ -128,7 +131,7 @@ def _check_service(
     global_services: Sequence[PlannedService],
     hosts: Sequence[plans.HostPlan],
 ) -> list[str]:
-    """Refuse a service if no host is suitable, or there is no room for all its tasks."""
+    """Return an error message if no host suits a service or its tasks exceed the capacity."""
     tasks = service.number
     others = [other for other in global_services if other is not service]
     room: float = 0
@@ -158,7 +161,10 @@ def _find_room(
     host: plans.HostPlan,
     global_services: Sequence[PlannedService],
 ) -> tuple[float, str]:
-    """Return how many tasks a host takes beside global services, and what limits them."""
+    """Return how many of a service's tasks fit on a host, and the limiting factor.
+
+    The reservations of global services are subtracted from the host's capacity first.
+    """
     limits: list[tuple[float, str]] = [(math.inf, "")]
     if service.most_per_node:
         limits.append((service.most_per_node, "max_replicas_per_node"))
@@ -190,12 +196,12 @@ def _check_total(
     services: Sequence[PlannedService],
     hosts: Sequence[plans.HostPlan],
 ) -> list[str]:
-    """Refuse reservations that exceed what all hosts have together."""
+    """List errors for CPU or memory reservations that exceed the hosts' combined capacity."""
     hosts = [host for host in hosts if not host.drained]
     offers = [find_offer(host) for host in hosts]
     if not all(offers):
         return []
-    # Scheduled jobs can take turns.
+    # Scheduled jobs are not counted, because they can run one after another.
     running = [each for each in services if not automation.awaits_schedule(each.source)]
 
     refusals = []
@@ -212,10 +218,10 @@ def _check_total(
 
 
 def _check_ports(services: Sequence[PlannedService]) -> list[str]:
-    """Refuse a port that two services publish, unless each can have it on other hosts.
+    """List errors for ports that several services publish, unless each can use separate hosts.
 
-    Only UDP ports can get here: the program has already refused a TCP port with two
-    services, because of the load balancer.
+    Only UDP ports can conflict here. A TCP port shared by two services has already been
+    rejected because of the load balancer.
     """
     users: dict[tuple[int, str], list[PlannedService]] = {}
     in_mesh = set()
@@ -245,7 +251,7 @@ def _check_ports(services: Sequence[PlannedService]) -> list[str]:
 
 
 def _find_obstacle(service: Service, host: plans.HostPlan) -> str:
-    """Return why even an empty host runs no task of the service, or an empty string."""
+    """Return the reason why a host cannot run a service even when idle, or an empty string."""
     if host.drained:
         return "is drained"
 
@@ -275,7 +281,7 @@ def _find_obstacle(service: Service, host: plans.HostPlan) -> str:
 
 
 def _group(reasons: Mapping[plans.HostPlan, str]) -> str:
-    """List the reasons, each with all hosts that share it."""
+    """Format per-host reasons as one string, grouping the hosts that share a reason."""
     groups: dict[str, list[str]] = collections.defaultdict(list)
     for host, reason in reasons.items():
         groups[reason].append(host.name)

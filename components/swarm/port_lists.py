@@ -1,24 +1,24 @@
-"""Lists of ports as the setting `publicPorts` has them: [80, "53/udp", "9000-9099"]. Pure."""
+"""Pure functions that parse and format `publicPorts` lists: [80, "53/udp", "9000-9099"]."""
 
 import json
 import re
 from collections.abc import Collection, Iterable
 
 AUTO = "auto"
-"""The entry that stands for the ports which the compose files do not keep closed."""
+"""The `publicPorts` entry that opens each published port unless its compose file restricts it."""
 
 OF_SITES = (80, 443)
-"""The ports that sites and their certificates need."""
+"""The ports that must be open to serve websites and obtain their TLS certificates."""
 
 Port = tuple[str, int]
-"""A protocol and a number."""
+"""A protocol and a port number."""
 
 _ENTRY = re.compile(r"([0-9]{1,5})(?:-([0-9]{1,5}))?(?:/(tcp|udp))?")
 _HIGHEST = 65_535
 
 
 def check_entry(entry: object) -> str | None:
-    """Require a port, a range of ports, or `auto`."""
+    """Return None for a port, a port range or `auto`; otherwise describe the expected value."""
     if entry == AUTO or read_entry(entry):
         return None
     return (
@@ -28,14 +28,14 @@ def check_entry(entry: object) -> str | None:
 
 
 def check_for_sites(entries: Collection[object]) -> str | None:
-    """Require a list that leaves the ports of sites open."""
+    """Return None if the list opens ports 80 and 443; otherwise describe the expected value."""
     if AUTO in entries or read_list(entries) >= read_list(OF_SITES):
         return None
     return "a list with 80 and 443, which sites and their certificates need"
 
 
 def read_entry(entry: object) -> set[Port]:
-    """Return the ports that an entry names; none if it is no port or range."""
+    """Return the ports in a `publicPorts` entry, or an empty set if it is not a port or range."""
     match = _ENTRY.fullmatch(str(entry))
     if match is None:
         return set()
@@ -47,12 +47,12 @@ def read_entry(entry: object) -> set[Port]:
 
 
 def read_list(entries: Iterable[object]) -> set[Port]:
-    """Return the ports that a list names."""
+    """Return all ports that a `publicPorts` list names, with ranges expanded."""
     return set().union(*map(read_entry, entries))
 
 
 def format_list(ports: Iterable[Port]) -> str:
-    """Return the list that names exactly these ports, valid in YAML and in Python."""
+    """Format ports as a `publicPorts` list that is valid in both YAML and Python."""
     ranges: list[tuple[str, int, int]] = []
     for protocol, number in sorted(set(ports)):
         first = number

@@ -1,4 +1,4 @@
-"""Decides who starts the services with a schedule: the managers, or swarm-cronjob."""
+"""Decides whether the managers' built-in scheduler or swarm-cronjob starts scheduled jobs."""
 
 from collections.abc import Iterator, Mapping, Sequence
 
@@ -13,10 +13,10 @@ _SOFTWARE = "swarm:index:HostSoftware"
 
 
 def has_cronjob(projects: Sequence[compose.Project]) -> bool:
-    """True if the applications run swarm-cronjob, or it may run outside the program.
+    """True if an application runs swarm-cronjob, or if it may be running outside this stack.
 
-    It may if the stack has labelled services that the managers do not start, and has not
-    run swarm-cronjob itself until now.
+    An external swarm-cronjob is assumed if the last update deployed services with its
+    labels that the managers do not start, but did not deploy swarm-cronjob itself.
     """
     if any(map(compose.runs_cronjob, projects)):
         return True
@@ -36,7 +36,7 @@ def explain_cronjob(
     projects: Sequence[compose.Project],
     models: Mapping[str, compose.StackSpec],
 ) -> None:
-    """Say which services the managers do not start, and how to change that."""
+    """Log which scheduled services rely on swarm-cronjob, and how to move them to the managers."""
     specs = list_specs(models)
     left = ", ".join(spec["Name"] for spec in specs if _is_left_to_cronjob(spec))
     if not left:
@@ -58,7 +58,10 @@ def list_unstarted(
     project: compose.Project,
     model: compose.StackSpec,
 ) -> Iterator[compose.Notice]:
-    """List the warnings about labels that nobody follows outside a `Cluster`."""
+    """List warnings about schedule and autoscaling labels that nothing would act on.
+
+    This applies to applications that are deployed without a `Cluster`.
+    """
     cronjob = compose.runs_cronjob(project)
     managers = False
     for kind, state in last_update.read_resources():
@@ -80,7 +83,10 @@ def list_unstarted(
 
 
 def refuse_on_flatcar(models: Mapping[str, compose.StackSpec]) -> None:
-    """Raise a `ComponentError` for a service that needs the managers' program."""
+    """Raise a `ComponentError` if a service needs built-in scheduling or autoscaling.
+
+    Both require Python on the managers, and Flatcar does not include it.
+    """
     for spec in filter(automation.needs_managers, list_specs(models)):
         is_job = automation.awaits_schedule(spec)
         label = automation.SCHEDULE if is_job else automation.CPU_TARGET

@@ -1,4 +1,4 @@
-"""Pulumi's secrets and outputs in compose files, and what the files keep from previews."""
+"""Passes Pulumi secrets and outputs into compose files, and hides secrets from previews."""
 
 import base64
 from collections.abc import Callable, Mapping
@@ -11,17 +11,18 @@ from azure_swarm.components import inputs
 from azure_swarm.compose import interpolation, scalars, secret_texts
 
 Variables = Mapping[str, str | int | pulumi.Output[Any]]
-"""The values of variables by name."""
+"""The values of compose interpolation variables, keyed by name."""
 
 _Outputs = Mapping[str, pulumi.Input[Any]]
-# Swarm reads the texts under these fields as Go templates.
+# Swarm evaluates the strings in these fields as Go templates.
 _TEMPLATES = ("Env", "Mounts")
 
 
 def make_environment(variables: Variables) -> interpolation.Variables:
-    """Return the values as text, with placeholders for secrets and outputs.
+    """Convert compose variables to strings, with placeholders for secrets and outputs.
 
-    `pulumi config set` makes numbers and booleans of some.
+    The conversion is needed because `pulumi config set` stores some values as numbers or
+    booleans.
     """
     if isinstance(variables, interpolation.Variables):
         return variables
@@ -37,7 +38,7 @@ def make_environment(variables: Variables) -> interpolation.Variables:
 
 
 def hide(value: Any, outputs: _Outputs, quote: Callable[[str], str] = str) -> Any:
-    """Return a spec in which each secret text is a Pulumi secret, without placeholders."""
+    """Return a spec with placeholders resolved and sensitive strings made Pulumi secrets."""
     if isinstance(value, dict):
         return {
             key: hide(item, outputs, _quote_template if key in _TEMPLATES else quote)
@@ -59,7 +60,7 @@ def hide(value: Any, outputs: _Outputs, quote: Callable[[str], str] = str) -> An
 
 
 def fill_data(data: pulumi.Input[str], outputs: _Outputs) -> pulumi.Input[str]:
-    """Return the data of a config or secret, which is base64, without placeholders."""
+    """Replace the placeholders in the base64 data of a config or secret with their values."""
     if not outputs or not isinstance(data, str):
         return data
     text = base64.b64decode(data).decode(errors="replace")
@@ -69,13 +70,13 @@ def fill_data(data: pulumi.Input[str], outputs: _Outputs) -> pulumi.Input[str]:
 
 
 def encode(text: pulumi.Input[str]) -> pulumi.Output[str]:
-    """Return a text as the data of a config or secret."""
+    """Encode text as base64, for use as the data of a swarm config or secret."""
     known: pulumi.Output[str] = pulumi.Output.from_input(text)
     return known.apply(lambda text: base64.b64encode(text.encode()).decode())
 
 
 def list_secret_inputs(args: Mapping[str, Any]) -> list[str]:
-    """List the inputs of a resource that have a secret text."""
+    """List the names of the resource inputs that contain a sensitive string."""
     return [key for key in args if values.contains(args[key], secret_texts.is_secret)]
 
 

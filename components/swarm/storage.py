@@ -1,7 +1,7 @@
-"""Makes the mounts of an ordinary compose file safe on a swarm, and warns of the rest.
+"""Adapts a compose file's mounts to keep data safe on a swarm, and warns of remaining risks.
 
-A service that runs already keeps the data that it has: these rules leave its volumes
-where the last update has put them.
+A service that is already deployed keeps its data: these rules leave its volumes where the
+last update put them.
 """
 
 import hashlib
@@ -17,9 +17,10 @@ _ORDERED = ("UpdateConfig", "RollbackConfig")
 
 
 def name_volumes(model: compose.StackSpec) -> None:
-    """Name the volumes without a name of services with one task, except caches.
+    """Turn the anonymous volumes of single-task services into named volumes, except caches.
 
-    Swarm would give each task a new one, where Docker Compose keeps it.
+    Swarm would create a new anonymous volume for each task, whereas Docker Compose reuses
+    it.
     """
     for spec in model.services.values():
         deployed = {}
@@ -43,7 +44,7 @@ def name_volumes(model: compose.StackSpec) -> None:
 
 
 def _make_name(service: str, target: str) -> str:
-    """Return a name such as shop_db.var.lib.mysql, which no other path of it has."""
+    """Return a volume name, such as shop_db.var.lib.mysql, unique to a service's mount path."""
     parts = [part for part in target.split("/") if part]
     words = [re.sub(r"[^\w-]", "-", part, flags=re.ASCII) for part in parts]
     if words != parts:
@@ -52,9 +53,9 @@ def _make_name(service: str, target: str) -> str:
 
 
 def stop_first(spec: dict[str, Any]) -> bool:
-    """Let the only task that writes to some data end before its successor starts.
+    """Switch a single-task service that writes to stored data from start-first to stop-first.
 
-    Return whether that changes the spec.
+    This keeps two tasks from writing to the same files. Return whether the spec changed.
     """
     if not _starts_first(spec) or not homes.list_written(spec):
         return False
@@ -65,15 +66,16 @@ def stop_first(spec: dict[str, Any]) -> bool:
 
 
 def _starts_first(spec: ApiObject) -> bool:
-    """True if a service with one task has two while it is updated."""
+    """True if a single-task service uses `start-first` for updates or rollbacks."""
     orders = [(spec.get(field) or {}).get("Order") for field in _ORDERED]
     return Service(spec).is_single and "start-first" in orders
 
 
 def stays_on_hosts(spec: ApiObject) -> bool:
-    """True if a service runs with `start-first` and its volumes on hosts.
+    """True if a deployed `start-first` service must keep its volumes on the hosts' local disks.
 
-    Its updates may have left files on several hosts, and only its owner knows which count.
+    Its updates may have left files on several hosts, and only the user knows which copy is
+    valid.
     """
     if not _starts_first(spec) or homes.is_tied_to_storage(spec):
         return False
@@ -85,7 +87,7 @@ def _has_volume_on_hosts(spec: ApiObject) -> bool:
 
 
 def has_used_hosts(models: Mapping[str, compose.StackSpec]) -> bool:
-    """True if a service runs with a volume on hosts that it could have on the disk."""
+    """True if a deployed service has a host-local volume that could move to the data disk."""
     for model in models.values():
         for spec in model.services.values():
             for last in present.list_specs(spec["Name"]):
@@ -95,7 +97,7 @@ def has_used_hosts(models: Mapping[str, compose.StackSpec]) -> bool:
 
 
 def changes_volumes(spec: ApiObject) -> bool:
-    """True if a service gets other volumes than it had, or has them in another place."""
+    """True if a service's volumes or their storage locations differ from the last update."""
 
     def read(spec: ApiObject) -> set[tuple[str, homes.Kind]]:
         return {(home.data, home.kind) for home in homes.list_homes(spec) if home.data}
@@ -105,7 +107,10 @@ def changes_volumes(spec: ApiObject) -> bool:
 
 
 def list_sharers(model: compose.StackSpec, spec: ApiObject) -> list[str] | None:
-    """List the other services with a service's data on hosts; None if it has none there."""
+    """List the other services that share a service's host-local data.
+
+    Return None if the service has no host-local data.
+    """
     own = set(homes.list_data(spec, homes.Kind.HOST))
     if not own:
         return None
@@ -118,10 +123,11 @@ def list_sharers(model: compose.StackSpec, spec: ApiObject) -> list[str] | None:
 
 
 def list_warnings(spec: ApiObject, missing_disk: str) -> Iterator[str]:
-    """List the volumes of a service that are in no backup, as ends of sentences.
+    """List warnings about a service's volumes that are not backed up.
 
-    If there can be no disk, `missing_disk` says how to get one. `compose` has warned of
-    the hosts' folders already.
+    Each warning is a sentence fragment that follows the service's name. If the cluster
+    cannot have a data disk, `missing_disk` says how to enable it. Bind mounts are skipped,
+    because the `compose` package has already warned about them.
     """
     folders = {
         mount.get("Target")

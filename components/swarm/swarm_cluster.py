@@ -1,4 +1,4 @@
-"""A Docker swarm: the provider that reaches its hosts, the swarm, and each membership."""
+"""Declares a Docker swarm, its nodes, and the provider that connects to its hosts."""
 
 import asyncio
 import collections
@@ -25,11 +25,11 @@ BOOT_SECONDS = 300.0
 
 @runtime_checkable
 class Host(Protocol):
-    """What a swarm needs from a host: an Azure VM, or a machine that exists already."""
+    """The interface of a swarm host, which is either an Azure VM or an existing machine."""
 
     @property
     def host_name(self) -> str:
-        """The DNS name, computer name and principal of the certificate; known in previews."""
+        """The host's DNS name, hostname and SSH certificate principal, known in previews."""
 
     @property
     def zone(self) -> str:
@@ -37,15 +37,15 @@ class Host(Protocol):
 
     @property
     def private_ip(self) -> pulumi.Input[str]:
-        """The address on the subnet."""
+        """The host's private IP address."""
 
     @property
     def access(self) -> resources.Access:
-        """How to reach it over SSH."""
+        """The settings and keys for connecting to the host over SSH."""
 
     @property
     def docker_version(self) -> str:
-        """The version that Docker's engine must have; empty for any."""
+        """The required Docker Engine version, or empty to accept any version."""
 
     @property
     def machine(self) -> Sequence[pulumi.Resource]:
@@ -53,7 +53,7 @@ class Host(Protocol):
 
     @property
     def deleted_with(self) -> pulumi.Resource | None:
-        """The resource that takes the machine with it; None if that outlives the stack."""
+        """The resource whose deletion deletes the machine, or None if it outlives the stack."""
 
 
 @runtime_checkable
@@ -69,40 +69,40 @@ class _MaintainedHost(Protocol):
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class ExistingHost(inputs.Options):
-    """A machine that exists already.
+    """An existing machine to use as a swarm host.
 
-    Its sshd must show a host certificate of the authority in `access`.
-
-    It joins even if its cloud-init has failed.
+    Its sshd must present a host certificate signed by the CA in `access`. The machine joins
+    the swarm even if its cloud-init has failed.
     """
 
     host_name: str
-    """The name: DNS name, hostname and principal of the certificate."""
+    """The machine's DNS name, which is also its hostname and SSH certificate principal."""
     private_ip: pulumi.Input[str]
-    """The address by which other hosts reach it."""
+    """The IP address at which the other hosts reach this machine."""
     access: resources.Access
-    """How to reach it over SSH."""
+    """The settings and keys for connecting to the machine over SSH."""
     zone: str = ""
     """The availability zone; empty for none."""
     docker_version: str = ""
-    """The version that Docker's engine must have; empty for any."""
+    """The required Docker Engine version, or empty to accept any version."""
     machine: Sequence[pulumi.Resource] = ()
-    """The resources that must exist before it is reachable."""
+    """The resources that must exist before the machine is reachable."""
     deleted_with: pulumi.Resource | None = None
     """The resource whose deletion deletes the machine; None if it outlives the stack."""
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """List the keys that `access` lacks."""
+        """List a validation error for each required SSH key that is missing from `access`."""
         for field in ("ca_public_key", "operator_private_key"):
             if getattr(self.access, field) is None:
                 yield inputs.Conflict(f"access.{field}", "given", None)
 
 
 class SwarmInputs(TypedDict):
-    """How a swarm is changed and locked.
+    """Options that control how a swarm is updated and locked.
 
-    Each is a setting, and an input of `Cluster` and of `SwarmCluster`. That hands it to
-    the one of `sdk.Provider` and `sdk.Swarm` that has an input of its name.
+    Each field is a stack setting and an input of `Cluster` and `SwarmCluster`.
+    `SwarmCluster` passes it to `sdk.Provider` or `sdk.Swarm`, whichever has an input of the
+    same name.
     """
 
     defaults_version: NotRequired[
@@ -115,17 +115,16 @@ class SwarmInputs(TypedDict):
     """The version of the default behaviour; default 1. New projects use 2.
 
     With 2, a failed update restores the previous version of the service, image tags keep
-    their digests, `variables` override each `env_file`, the project records its state
-    backend, and a deployment to Azure refuses values from untracked files.
-    `variables` then also override the entries of an `env_file`.
+    their digests, `variables` override the entries of each `env_file`, the project records
+    its state backend, and a deployment to Azure refuses values from untracked files.
     """
     max_unavailable: NotRequired[
         Annotated[int, validators.at_least(1), inputs.StackDefault(4)]
     ]
-    """The number of workers that may leave at the same time; default 4.
+    """The number of workers that may leave the swarm at the same time; default 4.
 
-    A worker leaves only when its replacement is ready, and at least as many workers
-    stay as leave.
+    A worker leaves only when its replacement is ready, and at least as many workers stay as
+    leave.
     """
     resolve_image: NotRequired[
         Annotated[
@@ -134,105 +133,111 @@ class SwarmInputs(TypedDict):
             inputs.StackDefault("auto"),
         ]
     ]
-    """When services get the digest that the tag of their image means, as in `docker
-    stack deploy`; default auto, which is always with `defaults_version` 1, and changed
-    with later versions.
+    """When image tags are resolved to digests, as in `docker stack deploy`; default auto.
 
-    always: at every `up`; changed: when the image in the file changes, and with `up
-    --pull`; never: each node pulls what the tag means at that moment, and tasks are
-    placed without regard to the image's platforms. A tag that has not moved costs no
-    pull if your machine reaches the registry. With `defaults_version` 1, copies of
-    `mirrored_images` always follow their tag.
+    `always` resolves tags at every `up`. `changed` resolves a tag when the image in the
+    compose file changes, and with `up --pull`. With `never`, each node pulls the image that
+    the tag points to at that moment, and tasks are placed regardless of the image's
+    platforms. `auto` means `always` with `defaults_version` 1, and `changed` with later
+    versions.
+
+    Checking an unchanged tag does not count as a pull if your machine can reach the
+    registry. With `defaults_version` 1, copies of `mirrored_images` always follow their
+    tag.
     """
     allow_data_loss: NotRequired[Annotated[Sequence[str], validators.distinct]]
-    """The data that a change may take from its service: names of volumes, such as
-    shop_data, and paths of folders on hosts, such as /srv/pg; default none.
+    """The volumes and bind mounts whose data a service may lose in an update; default none.
 
-    A change that takes other data is refused, for example if it replaces the host
-    (docs/data.md).
+    List volume names such as shop_data, and host paths such as /srv/pg. An update that
+    would lose any other data, for example by replacing its host, is refused (docs/data.md).
     """
     autolock: NotRequired[bool]
-    """Whether managers need a key after a restart, so that a copy of their disks does
-    not give away the swarm's secrets; default no.
+    """Whether managers need an unlock key after a restart; default no.
 
-    `up` and `unlock` unlock them. The key is in Pulumi's state.
+    This keeps a copy of a manager's disk from revealing the swarm's secrets. `up` and
+    `unlock` unlock the managers. The key is stored in Pulumi's state.
     """
     token_rotation: NotRequired[str]
-    """Any text, such as a date. A change rotates the join tokens and the key of `autolock`."""
+    """Any text, such as a date. Changing it rotates the join tokens and the `autolock` key."""
 
 
 class SwarmClusterArgs(SwarmInputs):
     """Arguments of a `SwarmCluster`."""
 
     managers: Sequence[Host]
-    """1, 3, 5 or 7 hosts. A new swarm begins on the first one."""
+    """The 1, 3, 5 or 7 manager hosts. A new swarm is initialized on the first host."""
     workers: NotRequired[Sequence[Host]]
-    """The other hosts; default none."""
+    """The worker hosts; default none."""
     drain_seconds: NotRequired[Annotated[int, validators.at_least(0)]]
-    """How long a load balancer may still send connections to a host whose probes fail;
-    default 0, as without one.
+    """How long a load balancer may keep sending connections after a host's health probes fail.
+
+    The default is 0, for a swarm without a load balancer.
     """
     ready_seconds: NotRequired[Annotated[int, validators.at_least(0)]]
-    """How long a host must be ready until a load balancer sends it connections; default
-    0, as without one.
+    """How long a host must be healthy before a load balancer sends it connections.
+
+    The default is 0, for a swarm without a load balancer.
     """
     moving_volumes: NotRequired[Sequence[str]]
-    """The volumes that are on a disk of their own, which follows its host; default none."""
+    """The volumes on the data disk, which moves to a replacement host; default none."""
     labels: NotRequired[Mapping[str, Labels]]
-    """Node labels by host name, for placement constraints (`node.labels.storage ==
-    true`); default none.
+    """Node labels, keyed by host name; default none.
+
+    Use them in placement constraints such as `node.labels.storage == true`.
     """
     drained: NotRequired[Sequence[str]]
-    """Names of hosts that take no tasks, for example during maintenance; default none.
+    """The names of hosts to drain, for example during maintenance; default none.
 
-    Their tasks move first.
+    Their tasks first move to other hosts.
     """
     registry_authorities: NotRequired[
         Mapping[Annotated[str, validators.registry], pulumi.Input[str]]
     ]
-    """By registry, the authority in PEM form that all hosts trust for it beside the
-    system's; default none.
+    """CA certificates in PEM format, keyed by registry server; default none.
+
+    All hosts trust each certificate for its registry, in addition to the system's CAs.
     """
     address_pool: NotRequired[Annotated[str, validators.network]]
-    """The IPv4 network that holds the subnets of the swarm's networks; default 10.0.0.0/8.
+    """The IPv4 range from which overlay network subnets are allocated; default 10.0.0.0/8.
 
-    This and the next two are fixed once the swarm runs. An existing swarm may have any
-    if you leave them out.
+    This input, `subnet_size` and `data_path_port` are fixed once the swarm exists. If you
+    omit them, the values of an existing swarm are accepted.
     """
     subnet_size: NotRequired[Annotated[int, validators.subnet_size]]
-    """The prefix length of these subnets; default 24."""
+    """The prefix length of each overlay network's subnet; default 24."""
     data_path_port: NotRequired[Annotated[int, validators.data_path_port]]
-    """The UDP port of these networks; default 4789.
+    """The UDP port for overlay network traffic; default 4789.
 
-    Hosts must be able to reach each other there.
+    Hosts must be able to reach each other on this port.
     """
 
 
 class SwarmCluster(pulumi.ComponentResource):
-    """The swarm. Managers join and leave one at a time, workers in parallel.
+    """A Docker swarm whose managers join and leave one at a time, and workers in parallel.
 
-    `members` lists name, role, privateIp and zone of every host. A preview knows all
-    but the address.
+    `members` lists the name, role, privateIp and zone of every host. All of these except
+    the IP address are known in a preview.
     """
 
     provider: sdk.Provider
-    """The provider that reaches the swarm."""
+    """The Pulumi provider that connects to the swarm."""
     swarm: sdk.Swarm
-    """The swarm."""
+    """The resource that initializes and configures the swarm."""
     managers: list[sdk.SwarmNode]
-    """The managers' memberships."""
+    """The node resources of the managers."""
     members: list[Member]
     """Name, role, privateIp and zone of every host."""
     platform: str
-    """What images are built for, such as linux/amd64; empty if the hosts differ or
-    exist already.
+    """The platform that images are built for, such as linux/amd64.
+
+    It is empty if the hosts have different platforms or are existing machines.
     """
     deleted_with: pulumi.Resource | None
     """The resource whose deletion deletes all hosts; None if there is no such resource."""
     disk: sdk.AttachedDisk | None = None
-    """The disk with the volumes; None if they are on the hosts' own disks."""
+    """The attached data disk, or None if volumes are stored on the hosts' local disks."""
     disk_id: pulumi.Output[str] | None = None
-    """The id of that disk on Azure."""
+    """The data disk's Azure resource ID."""
     defaults = defaults.Defaults()
     """The default behaviour that `defaults_version` selects."""
     pins_tags = False
@@ -258,10 +263,10 @@ class SwarmCluster(pulumi.ComponentResource):
             self.defaults.pins_tags and self._choose_resolution() == "changed"
         )
 
-        # If one resource takes all hosts with it, they need not leave the swarm first.
+        # If deleting one resource deletes all hosts, they need not leave the swarm first.
         owners = {id(host.deleted_with) for host in hosts}
         self.deleted_with = hosts[0].deleted_with if len(owners) == 1 else None
-        # Only Azure's machines know their platform in a preview.
+        # In a preview, the platform is known only for Azure VMs.
         platforms = {getattr(host, "platform", "") for host in hosts}
         self.platform = platforms.pop() if len(platforms) == 1 else ""
         roles = ["manager"] * len(managers) + ["worker"] * len(workers)
@@ -275,8 +280,8 @@ class SwarmCluster(pulumi.ComponentResource):
             for host, role in zip(hosts, roles, strict=True)
         ]
 
-        # The addresses are no dependencies of the provider: a host whose network
-        # interface fails must not stop the others.
+        # The provider must not depend on the IP addresses, so that one host's failed
+        # network interface does not block the other hosts.
         access = managers[0].access
         addresses: dict[str, Any] | None = None
         if access.addresses is not None:
@@ -337,7 +342,7 @@ class SwarmCluster(pulumi.ComponentResource):
         self.register_outputs({"swarmId": self.swarm.swarm_id})
 
     def find_node(self, host_name: str) -> sdk.SwarmNode:
-        """Return the membership of a host."""
+        """Return the swarm node resource of a host."""
         nodes = self._planned
         return next(node for node in nodes if node.pulumi_resource_name == host_name)
 
@@ -345,11 +350,12 @@ class SwarmCluster(pulumi.ComponentResource):
         self,
         service: Mapping[str, Any],
     ) -> pulumi.Output[list[pulumi.Resource]]:
-        """Return what a service waits for: the nodes that joined, and its volumes' disk.
+        """Return a service's Pulumi dependencies: the joined nodes and, if used, the data disk.
 
-        If it can run on none of these nodes, it also waits for the missing ones that it
-        could run on, or fails with them. One whose volumes change waits for the disk,
-        too: that may stop it, and tells what it holds only once it is mounted.
+        If no joined node can run the service, it also depends on the suitable nodes that
+        have not joined, and fails if they fail. A service whose volumes change depends on
+        the data disk too, because the disk's update may stop the service, and the disk's
+        contents are known only after it is mounted.
         """
         follows = self.disk is not None and disk.follows(service)
         needs_disk = follows or storage.changes_volumes(service)
@@ -371,7 +377,7 @@ class SwarmCluster(pulumi.ComponentResource):
         parent: pulumi.Resource,
         depends_on: pulumi.Input[Sequence[pulumi.Resource]],
     ) -> pulumi.ResourceOptions:
-        """Return the options of a resource that is on this swarm, and goes with its hosts."""
+        """Return the Pulumi options for a swarm object, which is deleted with the hosts."""
         return pulumi.ResourceOptions(
             parent=parent,
             provider=self.provider,
@@ -390,9 +396,10 @@ class SwarmCluster(pulumi.ComponentResource):
         self,
         hosts: Sequence[Host],
     ) -> tuple[dict[str, sdk.HostReady], dict[str, list[pulumi.Resource]]]:
-        """Wait until the hosts have booted, and bring their files up to date.
+        """Declare the resources that wait for each host to boot and then update its files.
 
-        Return by host name the wait for its boot, and all that it needs before it joins.
+        Return two maps keyed by host name: the `HostReady` resource, and all resources that
+        must succeed before the host joins the swarm.
         """
         access = hosts[0].access
         way = access.proxy_command or access.jump_name or access.jump_host or "direct"
@@ -403,7 +410,7 @@ class SwarmCluster(pulumi.ComponentResource):
                 "host": name,
                 "existing": isinstance(host, ExistingHost),
                 "docker_version": host.docker_version,
-                # One host is enough to find out whether a new way works.
+                # One host is enough to verify that a new SSH route works.
                 "access": way if host is hosts[0] else None,
             }
             if isinstance(host, _MaintainedHost):
@@ -411,7 +418,8 @@ class SwarmCluster(pulumi.ComponentResource):
             opts = self.make_options(self, list(host.machine))
             ready[name] = sdk.HostReady(f"{name}-ready", ready_args, opts)
 
-        # If the new files fail on the first host, the other hosts stay as they are.
+        # Update one host first. If the new files fail there, the other hosts stay
+        # unchanged.
         first: list[pulumi.Resource] = []
         for host in hosts:
             if isinstance(host, _MaintainedHost):
@@ -430,7 +438,7 @@ class SwarmCluster(pulumi.ComponentResource):
         for host in hosts:
             name = host.host_name
             opts = self.make_options(self, [ready[name]])
-            # Not deleted one by one if the host is.
+            # When the host is deleted, its files need not be deleted individually.
             opts.deleted_with = next(iter(host.machine), None)
             prepared[name] = [ready[name]]
             for server, authority in authorities.items():
@@ -477,14 +485,14 @@ class SwarmCluster(pulumi.ComponentResource):
 
 @dataclasses.dataclass(frozen=True)
 class _Joined:
-    """The nodes that have joined."""
+    """The nodes that have joined the swarm."""
 
     nodes: Sequence[sdk.SwarmNode]
     cluster: pulumi.Resource
-    """One dependency that stands for all of them.
+    """A single Pulumi dependency, the cluster's URN, that represents all joined nodes.
 
-    The SDK would replace the component itself by a list of its children, in the state of
-    each service. Given only its URN, the engine still deletes a service before them.
+    Given the component itself, the SDK would store a list of all its children in each
+    service's state. Given only the URN, the engine still deletes services before nodes.
     """
 
 
@@ -492,11 +500,11 @@ async def _wait_for_nodes(
     cluster: SwarmCluster,
     boots: Mapping[sdk.SwarmNode, sdk.HostReady],
 ) -> _Joined:
-    """Return the nodes that joined, once every other one has failed or had time to boot.
+    """Wait until each node has joined, failed or timed out booting, and return the joined nodes.
 
-    Pulumi knows the outputs of every resource that did not fail. Changes of existing
-    nodes, such as a drain, have no such limit: while a node drains, its services must
-    not change.
+    A node has failed if its outputs are unknown. The timeout does not apply to changes of
+    existing nodes, such as a drain, because services must not change while their node
+    drains.
     """
     managers = cluster.managers
     for node in managers:
@@ -538,7 +546,7 @@ def _check(owner: str, args: SwarmClusterArgs) -> None:
         for name in names:
             checks.require("host_name", name, validators.dns_name(name))
 
-        # Docker mostly knows a machine by its name without the domain.
+        # Docker usually identifies a machine by its hostname without the domain.
         short = {name: name.partition(".")[0].lower() for name in names}
         counts = collections.Counter(short[name] for name in names)
         if repeated := sorted(name for name in short if counts[short[name]] > 1):

@@ -1,4 +1,4 @@
-"""Says why a running service changes although only azure-swarm has changed."""
+"""Explains service changes that are caused by an azure-swarm upgrade, not by the user's edits."""
 
 from collections.abc import Iterator, Mapping
 
@@ -10,7 +10,7 @@ from azure_swarm.engine_api import ApiObject, comparison, names
 from azure_swarm.providers.swarm import sdk
 
 _STACK = "azure-swarm:components:ComposeStack"
-# The field with an object's id, and the prefix of references to it.
+# For each resource type: the output that holds its ID, and the prefix of references to it.
 _OBJECTS = {
     "swarm:index:Network": ("networkId", "net"),
     "swarm:index:Config": ("configId", "config"),
@@ -22,9 +22,10 @@ def explain(
     project: compose.Project,
     model: compose.StackSpec,
 ) -> Iterator[compose.Notice]:
-    """List the warnings about running services that a new reading of their files changes.
+    """List warnings about services that change because an upgrade reinterprets their files.
 
-    Once a service was deployed with a reading, such a change is the user's own.
+    After a service has been deployed with the new behaviour, a similar change is attributed
+    to the user and causes no warning.
     """
     counts: dict[str, float] = {}
     for state in last_update.list_states(_STACK):
@@ -52,12 +53,15 @@ def explain(
 
 
 def flatten_running(spec: ApiObject) -> readings.Fields:
-    """Return the fields of a deployed service, in the form of `readings.flatten`."""
+    """Flatten a deployed service's spec so that it can be compared with `readings.flatten`."""
     return dict(comparison.flatten(names.replace_references(spec, _map_references())))
 
 
 def _map_references() -> dict[str, str]:
-    """Return, by id, the references to the stack's objects as `readings.Fields` has them."""
+    """Map the IDs of deployed networks, configs and secrets to their name-based references.
+
+    The references have the format that `readings.Fields` uses.
+    """
     references = {}
     for kind, (field, prefix) in _OBJECTS.items():
         for state in last_update.list_states(kind):
@@ -70,9 +74,10 @@ async def count_readings(
     model: compose.StackSpec,
     services: Mapping[str, sdk.Service],
 ) -> dict[str, int]:
-    """Return, by name on the swarm, how many readings the deployed services have got.
+    """Return how many compose behaviour changes (`READINGS`) each service was deployed with.
 
-    One that fails is left out, so the next preview explains its change again.
+    The keys are swarm service names. A service whose deployment fails is omitted, so the
+    next preview explains its change again.
     """
     counts = {}
     for name, service in services.items():

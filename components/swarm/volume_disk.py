@@ -1,4 +1,4 @@
-"""The managed disk on which volumes outlive their host, and which services use it."""
+"""Declares the data disk, where volumes outlive their host, and selects the services using it."""
 
 import dataclasses
 from collections.abc import Mapping, Sequence
@@ -15,12 +15,12 @@ from azure_swarm.components.swarm import placement, storage, swarm_cluster
 from azure_swarm.engine_api import Service, disk, homes
 from azure_swarm.providers.swarm import sdk
 
-# Azure keeps each in three zones.
+# The zone-redundant variant of each disk type, which Azure replicates across three zones.
 _ZONE_REDUNDANT = {"StandardSSD_LRS": "StandardSSD_ZRS", "Premium_LRS": "Premium_ZRS"}
 
 
 def find_host(hosts: Sequence[plans.HostPlan]) -> plans.HostPlan | None:
-    """Return the host that is to have the disk: the only one with the label `storage`."""
+    """Return the host for the data disk, or None unless exactly one has the `storage` label."""
     labelled = [host for host in hosts if homes.STORAGE_LABEL in host.labels]
     return labelled[0] if len(labelled) == 1 else None
 
@@ -30,10 +30,11 @@ def plan_disk(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
 ) -> tuple[Sequence[plans.HostPlan], dict[str, list[str]]]:
-    """Do `put_on_disk`, and return the hosts beside its result.
+    """Choose the storage host and put eligible volumes on the data disk with `put_on_disk`.
 
-    If none has the label `storage` and the disk needs one, the first gets it. But services
-    that already run with their volumes on hosts wait until somebody chooses.
+    Return the hosts, and the disk's volumes by service. If the disk needs a host and no
+    host has the `storage` label, the first host is labelled. However, if there is no disk
+    yet and services already run with host-local volumes, the user must choose the host.
     """
     exists = bool(present.find_disk_gib(name))
     is_chosen = any(homes.STORAGE_LABEL in host.labels for host in hosts)
@@ -46,7 +47,7 @@ def plan_disk(
 
 
 def label_host(hosts: Sequence[plans.HostPlan]) -> list[plans.HostPlan]:
-    """Return the plan with the label that the disk gives to its host, for checks of placement."""
+    """Return the hosts with the data disk's node label added, for use in placement checks."""
     found = find_host(hosts)
     return [_add_label(host, disk.LABEL) if host is found else host for host in hosts]
 
@@ -59,9 +60,9 @@ def put_on_disk(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
 ) -> dict[str, list[str]]:
-    """Let services follow the disk if they can, and return their volumes by service.
+    """Edit eligible services' specs to use the data disk, and return their volumes by service.
 
-    The others keep their volumes on their hosts, and `storage` warns of them.
+    The other services keep host-local volumes, and the `storage` module warns about them.
     """
     found = find_host(hosts)
     if found is None:
@@ -76,14 +77,15 @@ def put_on_disk(
             if volumes := disk.list_volumes(spec):
                 used[spec["Name"]] = volumes
 
-    # What the host has left beside the global services. Nothing limits an unknown size.
+    # The host's capacity minus the reservations of global services. An unknown VM size has
+    # no limit.
     free = placement.find_offer(host)
     for spec in specs.values():
         if Service(spec).is_daemon and placement.can_run(spec, host):
             free = _reserve(free, spec)
 
     followers = []
-    # Those that are on the disk get their room first.
+    # Services that already use the data disk have priority for that capacity.
     for name in sorted(used, key=_is_new_to_disk):
         spec = specs[name]
         if not homes.can_follow_disk(spec) or storage.stays_on_hosts(spec):
@@ -95,7 +97,8 @@ def put_on_disk(
             free = left
             followers.append(name)
 
-    # A volume stays if any service that uses it stays, and so do its other services.
+    # If one service must keep a volume host-local, every service that shares the volume
+    # stays off the data disk too.
     while True:
         staying = set().union(*(used[name] for name in used if name not in followers))
         remaining = [name for name in followers if staying.isdisjoint(used[name])]
@@ -121,7 +124,7 @@ def _reserve(
     free: Mapping[str, float],
     spec: Mapping[str, Any],
 ) -> dict[str, float]:
-    """Return what is left of processors and memory beside a service on this host."""
+    """Return the CPU and memory that remain after subtracting a service's reservations."""
     service = Service(spec)
     tasks = max(service.tasks.high, 1)
     return {key: free[key] - tasks * service.get_reserved(key) for key in free}
@@ -133,32 +136,37 @@ class VolumeDiskArgs(TypedDict):
     network: resources.Network
     """The network of the host."""
     host: container_host.ContainerHost
-    """The host that has the disk. Another one gets it with all data."""
+    """The host that the data disk is attached to. Changing it moves the disk with all its data."""
     cluster: swarm_cluster.SwarmCluster
     """The swarm of the host."""
     services: Mapping[str, Sequence[str]]
-    """The volumes on the disk by service; see `put_on_disk`."""
+    """The names of the volumes on the data disk, keyed by service; see `put_on_disk`."""
     size_gib: Annotated[int, validators.between(1, 32_767)]
-    """The size in GiB. It can grow."""
+    """The size of the data disk in GiB. The disk can grow but not shrink."""
     disk_type: NotRequired[str]
-    """StandardSSD_LRS or Premium_LRS, fixed once it is created; default StandardSSD_LRS."""
+    """StandardSSD_LRS or Premium_LRS, fixed when the disk is created; default StandardSSD_LRS."""
     source: NotRequired[Annotated[str, validators.disk_source]]
-    """The id of a snapshot or a disk whose data it begins with; default none."""
+    """The resource ID of a snapshot or disk to copy the initial data from; default none."""
     zone_redundant: NotRequired[bool]
-    """Whether it outlives a zone, fixed once it is created; default no."""
+    """Whether the disk survives a zone failure, which is fixed at creation; default no."""
     registry_logins: NotRequired[Sequence[Mapping[str, pulumi.Input[str]]]]
-    """The accounts with which another host pulls the services' images before they stop
-    for a move, as in a registry's `pull_login`; default none.
+    """Registry credentials, in the format of a registry's `pull_login`; default none.
+
+    When the disk moves, the new host uses them to pull the services' images before the
+    services stop.
     """
 
 
 class VolumeDisk(pulumi.ComponentResource):
-    """A disk that no `up` and no `destroy` deletes by itself. It goes with its resource group."""
+    """An Azure managed disk that stores the swarm's volumes.
+
+    `up` and `destroy` never delete it directly. It is deleted with its resource group.
+    """
 
     resource_id: pulumi.Output[str]
-    """The disk's id on Azure."""
+    """The data disk's Azure resource ID."""
     place: sdk.AttachedDisk
-    """The disk on its host. Services with volumes wait for it."""
+    """The attachment of the data disk to its host. Services with volumes depend on it."""
 
     def __init__(
         self,
@@ -198,7 +206,7 @@ class VolumeDisk(pulumi.ComponentResource):
             sku={"name": disk_type},
             creation_data=creation,
             disk_size_gb=size_gib,
-            # Snapshots and copies work without it.
+            # Snapshots and copies work without network access to the disk.
             network_access_policy="DenyAll",
             public_network_access="Disabled",
             opts=on_azure,
@@ -231,6 +239,9 @@ class VolumeDisk(pulumi.ComponentResource):
 
 
 async def _list_known(logins: Sequence[Mapping[str, pulumi.Input[str]]]) -> list[Any]:
-    """Return values without dependencies: the disk must move although a registry fails."""
+    """Return the registry credentials that are known, without their Pulumi dependencies.
+
+    The data disk must be able to move even if a registry resource fails.
+    """
     outputs = map(pulumi.Output.from_input, logins)
     return [await login.future() for login in outputs if await login.is_known()]

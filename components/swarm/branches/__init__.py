@@ -1,1 +1,1 @@
-"""A second copy of a stack's applications on its hosts (docs/adr/branches.md)."""
+"""Preview environments: copies of a stack's applications on its hosts (docs/adr/branches.md)."""

@@ -1,4 +1,4 @@
-"""Reads the applications once more, so that they share nothing with their originals."""
+"""Reads the compose files for a preview environment and isolates it from the main stack."""
 
 import dataclasses
 import urllib.parse
@@ -20,29 +20,32 @@ from azure_swarm.engine_api import ApiObject, Service, automation, disk, names
 from azure_swarm.sites import branches
 
 URLS_LABEL = "azure-swarm.urls"
-"""The label in which a branch's service has its addresses, with spaces between them."""
+"""The label that lists the URLs of a preview environment's service, separated by spaces."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Branch:
-    """What runs as a branch."""
+    """The applications and proxy routes of one preview environment."""
 
     name: str
     files: Mapping[str, compose_stack.ComposeFiles]
-    """The applications, by their names in the branch."""
+    """The parsed compose files, keyed by application name in the preview environment."""
     originals: Mapping[str, str]
-    """By the same names, those that they have in the stack."""
+    """Maps each application's name in the preview environment to its name in the main stack."""
     sites: Sequence[sites.Site]
     routes: Mapping[str, Any] = dataclasses.field(repr=False)
-    """What Caddy adds to its own: `http` and `names`. It may hold secrets."""
+    """The routes (`http`) and host names (`names`) that Caddy adds to the main stack's.
+
+    They may contain secrets.
+    """
     version: str
-    """What the proxies show once they have these routes."""
+    """The version string that the proxies report after they have loaded these routes."""
     projects: Sequence[compose.Project] = dataclasses.field(default=(), repr=False)
     """The loaded compose files, under the applications' names in the stack."""
 
     @property
     def services(self) -> dict[str, ApiObject]:
-        """The ServiceSpecs, by their names on the swarm."""
+        """The specs of all services in the preview environment, keyed by swarm service name."""
         models = [file.model for file in self.files.values()]
         return {
             spec["Name"]: spec for each in models for spec in each.services.values()
@@ -50,12 +53,12 @@ class Branch:
 
     @property
     def volumes(self) -> set[str]:
-        """The volumes on the disk."""
+        """The names of the preview environment's volumes on the data disk."""
         return set().union(*map(disk.list_volumes, self.services.values()))
 
 
 def make_volume_prefix(branch: str) -> str:
-    """Return what a branch's volumes have before the names of their originals."""
+    """Return the prefix that a preview environment adds to the original volume names."""
     return f"branch.{branch}."
 
 
@@ -72,9 +75,11 @@ def read(
     stored: env_sources.StoredFiles | None = None,
     defaults_version: int = defaults.OLDEST,
 ) -> Branch:
-    """Read the compose files by application. Raise a `ComponentError` or `ComposeError`.
+    """Read the applications' compose files and convert them to an isolated preview environment.
 
-    The stack runs the `exposed` host names with less protection already.
+    `exposed` lists host names that the main stack already serves with weaker access
+    control, which is then tolerated here too. Raise a `ComponentError` or `ComposeError` if
+    the files cannot be used.
     """
     environment = secret_values.make_environment(
         {**variables, "BRANCH_PREFIX": f"{name}."}
@@ -83,7 +88,7 @@ def read(
     rules = defaults.Defaults(defaults_version)
     originals = {}
     for application, path in paths.items():
-        # Settings know the secrets by the application's own name.
+        # Load under the original application name, which the `secrets` setting refers to.
         project = compose_stack.load_project(
             application,
             [path],
@@ -144,9 +149,10 @@ def _separate_objects(
     originals: Mapping[str, str],
     section: str,
 ) -> None:
-    """Give the branch its own networks, configs or secrets, whatever names they have.
+    """Give a preview environment its own networks, configs or secrets, even if explicitly named.
 
-    What one application declares and another uses is shared within the branch.
+    An object that one application declares and another uses is shared within the preview
+    environment.
     """
     declared = []
     for project in projects:
@@ -175,7 +181,11 @@ def _separate_objects(
 
 
 def _separate_services(project: compose.Project) -> None:
-    """Take the ports and reservations from services. Refuse ways to the stack's data."""
+    """Remove published ports and resource reservations from a preview environment's services.
+
+    Reject bind mounts of sockets and writable host paths, which would give access to the
+    main stack's data.
+    """
     for key, service in project.services.items():
         service.pop("ports", None)
         service.get("deploy", {}).get("resources", {}).pop("reservations", None)
@@ -196,7 +206,10 @@ def _separate_volumes(
     branch: str,
     originals: Mapping[str, str],
 ) -> None:
-    """Put a service's volumes on the disk under new names, whichever driver they had."""
+    """Rename a service's volumes for a preview environment and put them on the data disk.
+
+    Their original volume driver is ignored, except for tmpfs volumes.
+    """
     stack = spec["Labels"][names.STACK_LABEL]
     for mount in Service(spec).mounts:
         if mount["Type"] not in ("volume", "cluster") or not mount.get("Source"):
@@ -215,7 +228,7 @@ def _separate_volumes(
 
 
 def _label(model: compose.StackSpec, branch: str, found: Sequence[sites.Site]) -> None:
-    """Mark all objects as the branch's, and let the managers start and scale none."""
+    """Label all objects with their preview environment, and disable schedules and autoscaling."""
     for section in (model.services, model.networks, model.configs, model.secrets):
         for spec in section.values():
             spec["Labels"] = {**spec["Labels"], names.BRANCH_LABEL: branch}

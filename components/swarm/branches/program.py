@@ -1,4 +1,4 @@
-"""Declares a branch on a swarm and a registry that another program has made."""
+"""Declares a preview environment on the main stack's existing swarm and registry."""
 
 import dataclasses
 from collections.abc import Callable, Mapping
@@ -16,7 +16,7 @@ from azure_swarm.releases import record
 
 @dataclasses.dataclass(frozen=True)
 class Place:
-    """What a branch needs of its stack."""
+    """The connection, credentials and options that a preview environment takes from its stack."""
 
     connection: Mapping[str, Any] = dataclasses.field(repr=False)
     """The arguments of the swarm's provider."""
@@ -26,11 +26,11 @@ class Place:
     options: Mapping[str, Any] = dataclasses.field(repr=False)
     """Further arguments of each `ComposeStack`."""
     make_secret: Callable[[str], str]
-    """Returns the value of a secret such as `shop_token` whose file is only an example."""
+    """Returns a value for a secret, such as `shop_token`, whose file is a `*.example` template."""
 
 
 class _RunningSwarm(swarm_cluster.SwarmCluster):
-    """A swarm of which this program declares no part."""
+    """A connection to the main stack's swarm, which declares no hosts or nodes itself."""
 
     def __init__(self, place: Place) -> None:
         pulumi.ComponentResource.__init__(self, "azure-swarm:branch:Swarm", "swarm")
@@ -45,12 +45,12 @@ class _RunningSwarm(swarm_cluster.SwarmCluster):
         self,
         service: Mapping[str, Any],
     ) -> pulumi.Output[list[pulumi.Resource]]:
-        """Return nothing: nodes and disk are there."""
+        """Return no dependencies, because the nodes and the data disk already exist."""
         return pulumi.Output.from_input([])
 
 
 class _RunningRegistry:
-    """The stack's registry, as `container_image.Registry` describes it."""
+    """The main stack's existing registry, adapted to the `container_image.Registry` protocol."""
 
     docker: docker.Provider
 
@@ -63,7 +63,7 @@ class _RunningRegistry:
 
         login = dict(self.push_login)
         if login["serveraddress"] != place.pull_login["serveraddress"]:
-            # A registry of blobs takes pushes at a forwarded port, without TLS.
+            # The self-hosted blob registry accepts pushes on a forwarded port, without TLS.
             login["serveraddress"] = f"http://{place.push_login['serveraddress']}"
         self.docker = container_image.create_provider("docker", login, parent)
 
@@ -73,7 +73,7 @@ def _hide(login: Mapping[str, str]) -> dict[str, pulumi.Input[str]]:
 
 
 def declare(branch: isolation.Branch, place: Place) -> None:
-    """Declare the images and objects of a branch."""
+    """Declare the images and swarm objects of a preview environment."""
     swarm = _RunningSwarm(place)
     registry = _RunningRegistry(place, swarm)
     models = {name: file.model for name, file in branch.files.items()}

@@ -1,4 +1,4 @@
-"""The application that serves sites: Traefik on every host, and one Caddy for certificates."""
+"""The built-in reverse proxy: Traefik on every host, and one Caddy for TLS certificates."""
 
 import contextlib
 import copy
@@ -23,7 +23,7 @@ from azure_swarm.compose import scalars
 TYPE = "azure-swarm:components:Sites"
 VOLUME = f"{sites.APPLICATION}_certificates"
 _FILES = pathlib.Path(__file__).resolve().with_name("files")
-# The sandbox names its test authority in these, whatever the settings say.
+# The sandbox sets these environment variables to its test CA. They override the settings.
 _SANDBOX_DIRECTORY = "AZURE_SWARM_ACME_DIRECTORY"
 _SANDBOX_AUTHORITY = "AZURE_SWARM_ACME_AUTHORITY"
 _DIRECTORY = validators.matches(
@@ -39,7 +39,10 @@ _DAY = 86_400
 
 
 def _check_proxy_network(prefix: str) -> str | None:
-    """Require a network of IPv4 or IPv6. With all addresses, any client could claim any other."""
+    """Return None for a valid IPv4 or IPv6 CIDR range; otherwise describe the expected value.
+
+    A /0 range is rejected, because trusting it would let any client spoof its IP address.
+    """
     with contextlib.suppress(ValueError):
         is_cidr = re.fullmatch(r"[0-9a-fA-F.:]+/[1-9][0-9]*", prefix)
         if is_cidr and ipaddress.ip_network(prefix):
@@ -51,40 +54,46 @@ def _check_proxy_network(prefix: str) -> str | None:
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class SiteOptions(inputs.Options):
-    """Host names and HTTPS for the services that have Traefik's labels."""
+    """Settings for serving services with Traefik labels under their host names, with HTTPS."""
 
     sites: bool = False
-    """Whether services with Traefik's labels are served under their host names on ports
-    80 and 443, with certificates that renew themselves (docs/sites.md).
+    """Whether a built-in reverse proxy serves the services that have Traefik labels.
+
+    They are served under their host names on ports 80 and 443, with TLS certificates that
+    are renewed automatically (docs/sites.md).
     """
     sites_email: Annotated[str, validators.optional(validators.mail_address)] = ""
     """The e-mail address of the account with the certificate authority; empty for none."""
     acme_directory: Annotated[str, _DIRECTORY] = (
         "https://acme-v02.api.letsencrypt.org/directory"
     )
-    """The ACME directory of the authority that issues the sites' certificates.
+    """The ACME directory URL of the CA that issues the sites' TLS certificates.
 
-    You agree to its terms. The sandbox always uses its own test authority.
+    By using it, you agree to the CA's terms. The sandbox always uses its own test CA.
     """
     acme_authority: Annotated[str, validators.optional(validators.certificate)] = ""
-    """In PEM form, who has signed the certificate of `acme_directory` itself; empty if
-    it is public.
+    """The CA certificate, in PEM format, that verifies the `acme_directory` server itself.
+
+    Leave it empty if that server has a publicly trusted certificate.
     """
     dns_zone: Annotated[str, dns.check_zone] = ""
-    """The id of an existing Azure DNS zone, where each name of a site gets a record
-    with the load balancer's address. If empty, the preview lists the records for you to
-    set.
+    """The resource ID of an existing Azure DNS zone in which to create the sites' records.
+
+    Each site's host name then points to the load balancer's IP address. If empty, the
+    preview lists the records for you to create.
     """
     sites_timeout_seconds: Annotated[int, validators.between(0, _DAY)] = 60
-    """How long a client of a site may take to send a request with its body, such as an
-    upload; 0 for no limit.
+    """The time that a client may take to send a whole request to a site, such as an upload.
+
+    0 means no limit.
     """
     trusted_proxies: tuple[Annotated[str, _check_proxy_network], ...] = ()
-    """The networks of a CDN or another proxy in front of the sites, such as
-    198.51.100.0/24. Only their X-Forwarded-For and similar headers count.
+    """The IP ranges of a CDN or another proxy in front of the sites, such as 198.51.100.0/24.
+
+    X-Forwarded-For and similar headers are trusted only from these ranges.
     """
     traefik_version: Annotated[str, _VERSION] = "3.7.20"
-    """The version of Traefik's official image: 3.7.0, or a later one of Traefik 3."""
+    """The version of Traefik's official image: 3.7.0 or a later 3.x version."""
 
     def list_unused(self) -> list[str]:
         """List the fields that are set although `sites` is off."""
@@ -96,18 +105,24 @@ class SiteOptions(inputs.Options):
         ]
 
     def check_names(self, applications: Collection[str]) -> str | None:
-        """Return what the names of the user's applications must be, if they are not."""
+        """Check that no application uses the name `sites` while the built-in proxy is on.
+
+        Return a description of the expected names, or None if they are valid.
+        """
         if self.sites and sites.APPLICATION in applications:
             return f"without the name {sites.APPLICATION}, which the setting of this name uses"
         return None
 
 
 def make_routes(projects: list[compose.Project], options: SiteOptions) -> sites.Routes:
-    """Read the labels of the applications. What already runs is not refused as too open."""
+    """Build the proxy routes from the applications' Traefik labels.
+
+    A site that is already deployed with weak access control is not rejected for it.
+    """
     tolerated = []
     for state in last_update.list_states(TYPE):
         if "names" in state:
-            # Earlier versions have checked no site.
+            # Earlier versions did not check access control, so tolerate all their sites.
             tolerated += state.get("exposed", [*state["names"], ""])
     try:
         return sites.make_routes(
@@ -121,14 +136,18 @@ def make_routes(projects: list[compose.Project], options: SiteOptions) -> sites.
 
 
 def read(routes: sites.Routes, options: SiteOptions) -> compose_stack.ComposeFiles:
-    """Return the application for these routes. Its secrets are those of `Sites`."""
+    """Return the built-in proxy's compose application, configured for these routes.
+
+    The `Sites` component provides the values of its secrets.
+    """
     directory = options.acme_directory
     authority = options.acme_authority
     if _SANDBOX_DIRECTORY in os.environ:
         directory = os.environ[_SANDBOX_DIRECTORY]
         authority = pathlib.Path(os.environ[_SANDBOX_AUTHORITY]).read_text()
 
-    # Each authority has a folder, so that a new one is asked for every name at once.
+    # Each CA has its own folder, so changing the CA requests all certificates again
+    # immediately.
     folder = "/certificates/" + re.sub(r"\W+", "-", directory.removeprefix("https://"))
     caddy: dict[str, Any] = yaml.safe_load((_FILES / "caddy.yml").read_text())
     caddy["storage"] = {"module": "file_system", "root": folder}
@@ -149,21 +168,25 @@ def read(routes: sites.Routes, options: SiteOptions) -> compose_stack.ComposeFil
         "TRAEFIK": _make_traefik_file(options),
         "CADDY": json.dumps(caddy),
         "SITES": _make_sites_file(routes, f"{folder}/certificates"),
-        # A swarm has no empty configs and secrets.
+        # Swarm does not allow empty configs or secrets, so use placeholders.
         "AUTHORITY": authority or "none",
         "GIVEN": "later",
     }
     file = str(_FILES / "compose.yaml")
     files = compose_stack.read_compose_files(sites.APPLICATION, [file], variables)
 
-    # With an alias, the name `proxy` could hide an application's own service from its site.
+    # With an alias, the name `proxy` could shadow an application's own service of that
+    # name.
     for network in files.model.services["proxy"]["TaskTemplate"]["Networks"]:
         network.pop("Aliases")
     return files
 
 
 def _make_sites_file(routes: sites.Routes, folder: str) -> str | pulumi.Output[str]:
-    """Return what Caddy makes its answer of, as a secret if labels have secret variables."""
+    """Return the JSON from which Caddy renders the dynamic configuration for Traefik.
+
+    The result is a Pulumi secret if any label uses a secret variable.
+    """
 
     def write(values: Mapping[str, Any]) -> str:
         http = finish(routes, values)
@@ -177,7 +200,7 @@ def _make_sites_file(routes: sites.Routes, folder: str) -> str | pulumi.Output[s
 
 
 def finish(routes: sites.Routes, values: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the routes as the proxies get them, with the values of secret variables."""
+    """Return the final route configuration for Traefik, with secret variables filled in."""
     texts = {name: scalars.format_scalar(value) for name, value in values.items()}
     try:
         return _guard_identities(routes.fill(texts))
@@ -186,7 +209,7 @@ def finish(routes: sites.Routes, values: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _make_traefik_file(options: SiteOptions) -> str:
-    """Return Traefik's static configuration. A change of it restarts the proxies."""
+    """Return Traefik's static configuration. Changing it restarts the proxies."""
     traefik = yaml.safe_load((_FILES / "traefik.yml").read_text())
     timeouts = {"readTimeout": f"{options.sites_timeout_seconds}s"}
     trusted = sorted(options.trusted_proxies)
@@ -199,9 +222,10 @@ def _make_traefik_file(options: SiteOptions) -> str:
 
 
 def _guard_identities(http: dict[str, Any]) -> dict[str, Any]:
-    """Return routes whose forward auth also removes other spellings of its headers.
+    """Return routes whose forwardAuth middlewares also strip variant spellings of auth headers.
 
-    PHP and WSGI take a client's `X_User` for the `X-User` of the authentication.
+    Otherwise PHP and WSGI would treat a client's `X_User` header as the `X-User` header
+    that the authentication service sets.
     """
     guarded = copy.deepcopy(http)
     for middleware in guarded["middlewares"].values():

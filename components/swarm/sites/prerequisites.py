@@ -1,4 +1,4 @@
-"""What the proxies need beside their application: networks, keys and DNS records."""
+"""The networks, TLS keys and DNS records that the built-in reverse proxy requires."""
 
 import collections
 import re
@@ -18,8 +18,8 @@ from azure_swarm.sites import rules
 _LETS_ENCRYPT = built_in.SiteOptions.acme_directory
 # https://letsencrypt.org/docs/rate-limits/
 _MOST_NEW_NAMES = 50
-# The domain that somebody has registered, such as example.org or example.co.uk. Only the Public
-# Suffix List knows all endings.
+# Matches the registered domain, such as example.org or example.co.uk. This is an
+# approximation: only the Public Suffix List has all suffixes.
 _DOMAIN = re.compile(r"[^.]+\.((ac|co|com|edu|gov|net|org)\.[a-z]{2}|[^.]+)$")
 
 
@@ -27,26 +27,29 @@ class SitesArgs(TypedDict):
     """Arguments of `Sites`."""
 
     cluster: swarm_cluster.SwarmCluster
-    """The swarm that they run on."""
+    """The swarm that the sites run on."""
     routes: sites.Routes
-    """What the labels of the applications ask for."""
+    """The proxy routes that the applications' Traefik labels define."""
     model: compose.StackSpec
-    """The application that `built_in.read` returns for these routes."""
+    """The model of the proxy application that `built_in.read` returns for `routes`."""
     site_options: built_in.SiteOptions
-    """The authority and the DNS zone."""
+    """The site settings, which select the CA and the DNS zone."""
     address: pulumi.Output[str]
-    """The address that the names must lead to."""
+    """The IP address that the sites' host names must resolve to."""
 
 
 class Sites(pulumi.ComponentResource):
-    """The part of `sites` that exists before any application. A `Cluster` creates it."""
+    """The built-in reverse proxy's networks, TLS keys and DNS records.
+
+    A `Cluster` creates this component before any application.
+    """
 
     routes: sites.Routes
-    """What the labels of the applications ask for."""
+    """The proxy routes that the applications' Traefik labels define."""
     networks: dict[str, pulumi.Output[str]]
     """The ids of the networks that applications share with the proxies, by name."""
     secrets: dict[str, pulumi.Output[str]]
-    """The keys by which the proxies and the service `certificates` know each other."""
+    """The TLS keys and CAs with which the proxies and `certificates` authenticate each other."""
     records: list[pulumi.Resource]
     """The records in the DNS zone."""
     served: list[dict[str, str]]
@@ -81,7 +84,8 @@ class Sites(pulumi.ComponentResource):
         network = sdk.Network(f"{name}_public", public_args, on_swarm)
         self.networks = {sites.NETWORK: network.network_id}
 
-        # As if made by hand: one that exists is used, and none is ever deleted.
+        # Treat external networks as if they were created by hand: reuse them if they exist,
+        # and never delete them.
         kept = on_swarm.merge(pulumi.ResourceOptions(retain_on_delete=True))
         for key in self.routes.networks:
             external: sdk.NetworkArgs = {
@@ -114,7 +118,8 @@ class Sites(pulumi.ComponentResource):
 
         others = [site for site in names if site not in inside]
         if others and pulumi.runtime.is_dry_run():
-            # Unlike the output, its future has a value before the address is created.
+            # Unlike `apply` on the output, the future resolves even if the IP address does
+            # not exist yet.
             known: pulumi.Output[str | None]
             known = pulumi.Output.from_input(args["address"].future())
             known.apply(lambda to: pulumi.info(_describe_records(others, to), self))
@@ -139,13 +144,13 @@ class Sites(pulumi.ComponentResource):
 
 
 def _has_first_proxies() -> bool:
-    """True if a release without the setting traefikVersion has deployed the proxies."""
+    """True if the proxies were deployed by an azure-swarm release that predates traefikVersion."""
     states = last_update.list_states(built_in.TYPE)
     return any("names" in state and "acmeDirectory" not in state for state in states)
 
 
 def _read_known_names() -> set[str]:
-    """Return the names that Let's Encrypt was asked for before this update."""
+    """Return the host names that already used Let's Encrypt before this update."""
     names = set()
     for state in last_update.list_states(built_in.TYPE):
         if state.get("acmeDirectory", _LETS_ENCRYPT) == _LETS_ENCRYPT:
@@ -154,7 +159,7 @@ def _read_known_names() -> set[str]:
 
 
 def _describe_records(names: Sequence[str], address: str | None) -> str:
-    """Return the records that are the user's to set."""
+    """Return a message that lists the DNS records that the user must create."""
     target = address or "(the address that `up` prints)"
     lines = [f"  {name}.  A  {target}" for name in names]
     return "\n".join(["The sites need these DNS records:", *lines])
