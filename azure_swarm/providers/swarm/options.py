@@ -35,24 +35,25 @@ DEFAULTS = Options()
 PROPERTIES = {
     "maxUnavailable": kit.Property(
         "integer",
-        "How many workers may leave at the same time, at least 1.",
+        "The maximum number of workers that may drain or leave the swarm at the same time. "
+        "Must be at least 1.",
         default=DEFAULTS.max_unavailable,
     ),
     "resolveImage": kit.Property(
         "string",
-        "When the registry says which digest a tag means: "
-        "always (the default), changed or never.",
+        "When to resolve a service's image tag to a digest: `always` (on every `up`, the "
+        "default), `changed` (when the image reference changes) or `never`.",
         choices=list(ResolveImage),
     ),
     "allowDataLoss": kit.Property(
         "array",
-        "The volumes (by name) and hosts' folders (by path) that a change may take "
-        "from their services; default none.",
+        "The volumes (by name) and bind mounts (by host path) whose data services are allowed "
+        "to lose in an update. Empty by default.",
     ),
     "restoreFailedUpdates": kit.Property(
         "boolean",
-        "Whether a service returns to its previous version when its update fails, unless "
-        "its FailureAction is pause or continue; default false.",
+        "Whether to roll a service back to its previous version when its update fails. Does "
+        "not apply if its `FailureAction` is `pause` or `continue`. Defaults to false.",
     ),
 }
 

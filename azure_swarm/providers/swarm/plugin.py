@@ -42,50 +42,50 @@ if TYPE_CHECKING:
 CONFIG = {
     "jumpHost": kit.Property(
         "string",
-        "The jump host's address; without it, hosts are reached directly.",
+        "The jump host's IP address or hostname. If omitted, no jump host is used.",
     ),
     "jumpPort": kit.Property("integer", "The jump host's SSH port.", default=ssh.PORT),
     "jumpName": kit.Property(
         "string",
-        "The principal in the jump host's certificate; default its address.",
+        "The principal expected in the jump host's SSH certificate. Defaults to `jumpHost`.",
     ),
     "proxyCommand": kit.Property(
         "string",
-        "A command that connects its input and output to a host's SSH; "
-        "%h and %p are its name and port.",
+        "An SSH proxy command, which connects its stdin and stdout to a host's SSH port. %h "
+        "and %p are replaced with the host's name and port.",
     ),
     "addresses": kit.Property(
         "object",
-        "The hosts' private addresses by name. A host without one is reached by its "
-        "name, and so are all hosts by a proxy command.",
+        "The hosts' private IP addresses, keyed by host name. Unlisted hosts are reached by "
+        "name. With `proxyCommand`, all hosts are reached by name.",
     ),
     "user": kit.Property(
         "string",
-        "The user on the jump host and the hosts. "
-        "On hosts, it must be in the group docker and may use sudo.",
+        "The SSH user on the jump host and the other hosts. On the other hosts, the user must "
+        "be in the `docker` group and have permission to use sudo.",
         required=True,
     ),
     "operatorPrivateKey": kit.Property(
         "string",
-        "The operator's private key in OpenSSH form.",
+        "The operator's SSH private key, in OpenSSH format.",
         secret=True,
         required=True,
     ),
     "caPublicKey": kit.Property(
         "string",
-        "The authority whose host certificates are trusted, and no other.",
+        "The SSH CA's public key. Only host certificates signed by this CA are trusted.",
         required=True,
     ),
     "managers": kit.Property(
         "array",
-        "The names of the wanted managers, the bootstrap manager first.",
+        "The host names of the desired managers, with the bootstrap manager first.",
         required=True,
     ),
     **options.PROPERTIES,
     "forwards": kit.Property(
         "object",
-        "Local addresses (ip:port) that end at a port of a host (host:port) while a "
-        "command runs; default none.",
+        "Port forwards that stay open while a Pulumi command runs. Maps each local endpoint "
+        "(ip:port) to a port on a host (host:port). Empty by default.",
     ),
 }
 _REQUIRED = [key for key, prop in CONFIG.items() if prop.required]

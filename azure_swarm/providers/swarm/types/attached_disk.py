@@ -24,44 +24,46 @@ class AttachedDisk(kit.ResourceType):
 
     token = "swarm:index:AttachedDisk"
     description = (
-        "Keeps the volumes of services on a managed disk, "
-        "and the disk on the host that is to have it."
+        "Stores services' volumes on an Azure managed disk, and keeps this data disk attached "
+        "to the specified host."
     )
     inputs = {
         "diskId": kit.Property(
             "string",
-            "The disk's id on Azure.",
+            "The data disk's Azure resource id.",
             required=True,
             replaces=True,
         ),
         "host": kit.Property(
             "string",
-            "The host that is to have the disk.",
+            "The name of the host to attach the data disk to.",
             required=True,
         ),
         "machineId": kit.Property(
             "string",
-            "The id of its machine on Azure; default in the resource group of the disk.",
+            "The Azure resource id of the host's VM. Defaults to the VM with the host's name "
+            "in the data disk's resource group.",
         ),
         "zone": kit.Property(
             "string",
-            "The zone of that machine; empty for none.",
+            "The availability zone of the host's VM, or empty if the VM has no zone.",
             default="",
         ),
         "sizeGib": kit.Property(
             "integer",
-            "The disk's size. The file system grows with it.",
+            "The data disk's size in GiB. When it increases, the file system is expanded.",
             required=True,
         ),
         "services": kit.Property(
             "object",
-            "The volumes on the disk, by the service that uses them.",
+            "The volumes to store on the data disk, keyed by the service that uses them.",
             required=True,
         ),
         "registryAuths": kit.Property(
             "array",
-            "The accounts with which a host pulls the services' images before they stop, "
-            "each with username, password and serveraddress; default none.",
+            "The registry credentials that the host uses to pull the services' images before "
+            "the services stop for a disk move. Each entry contains `username`, `password` "
+            "and `serveraddress`. Empty by default.",
             secret=True,
         ),
     }

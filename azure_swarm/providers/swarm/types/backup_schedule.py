@@ -25,22 +25,33 @@ class BackupSchedule(kit.ResourceType):
 
     token = disk_backup.SCHEDULE
     description = (
-        "Backups of a managed disk by Azure Disk Backup, which outlive this resource. "
-        "It uses the login that azure-native uses."
+        "Schedules backups of a managed disk with Azure Disk Backup. Deleting this resource "
+        "keeps the existing backups. It uses the same Azure login as azure-native."
     )
     inputs = {
         "diskId": kit.Property(
             "string",
-            "The disk's id on Azure.",
+            "The disk's Azure resource id.",
             required=True,
             replaces=True,
         ),
-        "schedule": kit.Property("string", "A cron expression in UTC.", required=True),
-        "keepDays": kit.Property("integer", "How long a backup stays.", required=True),
+        "schedule": kit.Property(
+            "string",
+            "The backup schedule, as a cron expression in UTC.",
+            required=True,
+        ),
+        "keepDays": kit.Property(
+            "integer",
+            "The number of days to retain each backup.",
+            required=True,
+        ),
     }
     outputs = {
-        "vaultId": kit.Property("string", "The id of the Backup vault."),
-        "since": kit.Property("string", "When this schedule began, in ISO 8601."),
+        "vaultId": kit.Property("string", "The Backup vault's Azure resource id."),
+        "since": kit.Property(
+            "string",
+            "The time when the current schedule took effect, in ISO 8601 format.",
+        ),
     }
 
     def __init__(self, azure: resource_manager.ResourceManager) -> None:

@@ -22,13 +22,13 @@ class ServerCertificate(keys.StateOnly):
 
     token = "swarm:index:ServerCertificate"
     description = (
-        "A server's TLS key and certificate, and the authority that signed it and "
-        "nothing else; all in PEM form."
+        "A server's TLS key and certificate, with a dedicated CA that signs only this "
+        "certificate. All outputs are in PEM format."
     )
     inputs = {
         "address": kit.Property(
             "string",
-            "The server's IP address, or a name without dots.",
+            "The server's IP address, or a hostname without dots.",
             required=True,
             replaces=True,
         )
@@ -36,7 +36,7 @@ class ServerCertificate(keys.StateOnly):
     outputs = {
         "authority": kit.Property(
             "string",
-            "The certificate of the authority, which clients trust.",
+            "The CA certificate that clients must trust.",
         ),
         "certificate": kit.Property("string", "The server's certificate."),
         "privateKey": kit.Property("string", "The server's private key.", secret=True),

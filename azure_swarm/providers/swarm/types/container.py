@@ -38,14 +38,16 @@ class Container(kit.ResourceType):
         ),
         "spec": kit.Property(
             "object",
-            "Engine API ContainerCreate.",
+            "The container's configuration, as the body of a Docker Engine API "
+            "ContainerCreate request.",
             required=True,
             replaces=True,
             secret=True,
         ),
         "readySeconds": kit.Property(
             "integer",
-            "How long a load balancer needs until it sends requests to the container.",
+            "How many seconds to wait after the container starts, so that a load balancer has "
+            "time to begin sending it requests.",
             default=0,
         ),
     }

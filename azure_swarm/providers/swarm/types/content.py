@@ -38,21 +38,27 @@ class _Content(kit.ResourceType, abc.ABC):
     inputs = {
         "name": kit.Property(
             "string",
-            "The name without the hash of the content.",
+            "The base name, to which a hash of the content is appended.",
             required=True,
             replaces=True,
         ),
         "data": kit.Property(
             "string",
-            "The content in base64. Any file may hold a password.",
+            "The base64-encoded content. It is treated as sensitive, because any file may "
+            "contain a password.",
             required=True,
             replaces=True,
             secret=True,
         ),
-        "labels": kit.Property("object", "The labels; default none.", default={}),
+        "labels": kit.Property(
+            "object",
+            "The object's Docker labels, if any.",
+            default={},
+        ),
         "templating": kit.Property(
             "object",
-            "Engine API Driver that expands templates in the content; default none.",
+            "The driver that expands templates in the content, as a Docker Engine API Driver "
+            "object. By default, templates are not expanded.",
             replaces=True,
         ),
     }
@@ -252,8 +258,8 @@ class Config(_Content):
 
     token = "swarm:index:Config"
     description = (
-        "A config of the swarm. Its name has a hash of the content and is known in "
-        "previews."
+        "A Docker swarm config. Its name includes a hash of the content, and is known during "
+        "a preview."
     )
     path = "/configs"
     kind = "config"
@@ -262,7 +268,8 @@ class Config(_Content):
         "configId": kit.Property("string", "The config's id."),
         "objectName": kit.Property(
             "string",
-            "The name on the swarm, with the hash of the content.",
+            "The object's name in the swarm. It includes a hash of the content, unless an "
+            "existing object was adopted under the base name.",
         ),
     }
 
@@ -281,8 +288,8 @@ class Secret(_Content):
 
     token = "swarm:index:Secret"
     description = (
-        "A secret of the swarm. Its name has a hash of the content, "
-        "is known in previews and is not secret."
+        "A Docker swarm secret. Its name includes a hash of the content. The name is known "
+        "during a preview, and is not secret."
     )
     path = "/secrets"
     kind = "secret"
@@ -291,14 +298,15 @@ class Secret(_Content):
         **_Content.inputs,
         "data": kit.Property(
             "string",
-            "The content in base64; empty if a driver holds it.",
+            "The base64-encoded content, or empty if `driver` provides the content.",
             replaces=True,
             secret=True,
             default="",
         ),
         "driver": kit.Property(
             "object",
-            "Engine API Driver that holds the content; default the swarm itself.",
+            "The secret driver that provides the content, as a Docker Engine API Driver "
+            "object. By default, the swarm stores the content.",
             replaces=True,
         ),
     }
@@ -306,7 +314,8 @@ class Secret(_Content):
         "secretId": kit.Property("string", "The secret's id."),
         "objectName": kit.Property(
             "string",
-            "The name on the swarm, with the hash of the content.",
+            "The object's name in the swarm. It includes a hash of the content, unless an "
+            "existing object was adopted under the base name.",
         ),
     }
 

@@ -15,19 +15,19 @@ class FixedOutput(keys.StateOnly):
 
     token = "swarm:index:FixedOutput"
     description = (
-        "An output of another resource that stays known in a preview, "
+        "Stores another resource's output so that the value stays known during a preview, "
         "unless that resource is replaced."
     )
     inputs = {
         "ownerId": kit.Property(
             "string",
-            "The id of the other resource.",
+            "The id of the resource that produces the output.",
             required=True,
             replaces=True,
         ),
-        "output": kit.Property("string", "Its output.", required=True),
+        "output": kit.Property("string", "The output to store.", required=True),
     }
-    outputs = {"value": kit.Property("string", "The output as it was last known.")}
+    outputs = {"value": kit.Property("string", "The last known value of `output`.")}
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
         """Return the changed inputs, treating an unknown `output` as unchanged."""

@@ -17,14 +17,14 @@ class HostOperators(kit.ResourceType):
 
     token = "swarm:index:HostOperators"
     description = (
-        "The people who may log in to a running host with their own keys. "
-        "Its log names them."
+        "Manages the people who may log in to a running host with their own SSH keys. The "
+        "host's log identifies them by name."
     )
     inputs = {
         "host": HOST_INPUT,
         "operators": kit.Property(
             "object",
-            "By name, a list of public keys without comments.",
+            "Maps each operator's name to a list of SSH public keys, without key comments.",
             required=True,
         ),
     }

@@ -39,53 +39,54 @@ class HostReady(kit.ResourceType):
 
     token = "swarm:index:HostReady"
     description = (
-        "Waits until a host has booted, "
-        "and fails with the host's own cloud-init errors."
+        "Waits until a host has booted. If cloud-init fails, the resource fails and reports "
+        "cloud-init's errors."
     )
     inputs = {
         "host": HOST_INPUT,
         "existing": kit.Property(
             "boolean",
-            "Whether the machine is older than the program; "
-            "then a failure of cloud-init is only a warning.",
+            "Whether the host is an existing machine that the program did not create. If "
+            "true, a cloud-init failure causes only a warning.",
             default=False,
         ),
         "dockerVersion": kit.Property(
             "string",
-            "The version that Docker's engine must have; empty for any.",
+            "The required Docker engine version, or empty to accept any version.",
             default="",
         ),
         "bootConfig": kit.Property(
             "object",
-            "What the host has booted with of the user's cloud-config: "
-            "a hash of each part that only a new host can get.",
+            "Hashes of the parts of the user's cloud-config that apply only at first boot. "
+            "They record the host's configuration, to detect changes that require a new host.",
             secret=True,
         ),
         "timeoutSeconds": kit.Property(
             "integer",
-            "How long to wait for SSH, cloud-init and the engine together; "
-            "`custom_timeouts` override it.",
+            "The total time to wait for SSH, cloud-init and the Docker engine, in seconds. "
+            "The `custom_timeouts` resource option overrides it.",
             default=_READY_SECONDS,
         ),
         "drainSeconds": kit.Property(
             "integer",
-            "For a host that serves outside the swarm: "
-            "how long a load balancer may go on sending requests to it.",
+            "How many seconds a load balancer may continue sending requests to a host that is "
+            "being removed. Set this for a host that serves requests outside the swarm.",
         ),
         "access": kit.Property(
             "string",
-            "By what hosts are reached, such as the name of the jump host. "
-            "After a change, 'up' fails before it deletes the old way "
-            "unless a host answers by the new one.",
+            "Identifies the SSH route to the hosts, for example by the jump host's name. If "
+            "it changes and no host responds through the new route, `up` fails before "
+            "deleting the old route.",
         ),
     }
     outputs = {
-        "engineVersion": kit.Property("string", "The engine's version."),
+        "engineVersion": kit.Property("string", "The Docker engine's version."),
         "engineId": kit.Property(
-            "string", "The engine's id; each machine has another."
+            "string",
+            "The Docker engine's id, which is unique to each machine.",
         ),
-        "cpus": kit.Property("integer", "How many processors."),
-        "memoryBytes": kit.Property("integer", "How much memory."),
+        "cpus": kit.Property("integer", "The host's number of vCPUs."),
+        "memoryBytes": kit.Property("integer", "The host's total memory in bytes."),
     }
 
     def __init__(self, client: SwarmClientSource) -> None:

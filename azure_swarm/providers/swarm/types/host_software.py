@@ -26,19 +26,20 @@ class HostSoftware(kit.ResourceType):
 
     token = "swarm:index:HostSoftware"
     description = (
-        "Brings the firewall, the hardening and other files of a running host up to "
-        "date. No task restarts."
+        "Updates the firewall, the hardening settings and other managed files on a running "
+        "host, without restarting tasks."
     )
     inputs = {
         "host": HOST_INPUT,
         "version": kit.Property(
             "string",
-            "A hash of the files, so that other files are a change.",
+            "A hash of the managed files, so that a change to them triggers an update.",
             required=True,
         ),
         "bootVersion": kit.Property(
             "integer",
-            "The version of what a host boots with, which only a new host can get.",
+            "The version of the host's first-boot configuration, which can be upgraded only "
+            "by replacing the host.",
             default=0,
         ),
         "flatcar": kit.Property(
@@ -48,7 +49,7 @@ class HostSoftware(kit.ResourceType):
         ),
         "unattendedUpgrades": kit.Property(
             "boolean",
-            "Whether the host installs security updates.",
+            "Whether the host installs security updates automatically.",
             default=False,
         ),
         "monitoring": kit.Property(
@@ -58,16 +59,16 @@ class HostSoftware(kit.ResourceType):
         ),
         "metadataForContainers": kit.Property(
             "boolean",
-            "Whether containers reach Azure's metadata service.",
+            "Whether containers can access the Azure Instance Metadata Service.",
             default=False,
         ),
         "automation": kit.Property(
             "boolean",
-            "Whether the host helps to start jobs by the clock and to scale services.",
+            "Whether the host takes part in starting scheduled jobs and autoscaling services.",
         ),
         "config": kit.Property(
             "object",
-            "The files and packages of the user's cloud-config.",
+            "The files to write and the packages to install, from the user's cloud-config.",
             secret=True,
         ),
     }

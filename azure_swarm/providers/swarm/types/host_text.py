@@ -33,8 +33,8 @@ class HostText(kit.ResourceType):
 
     token = "swarm:index:HostText"
     description = (
-        "A text in a file of a host, such as an account. "
-        "Other resources may add texts to the same file."
+        "A text fragment in a file on a host, such as a user entry. Other resources may add "
+        "fragments to the same file."
     )
     inputs = {
         "host": HOST_INPUT,
@@ -46,8 +46,8 @@ class HostText(kit.ResourceType):
         ),
         "text": kit.Property(
             "string",
-            "The text, with its last line break. The host's other users can see it, "
-            "so it must be no password.",
+            "The text fragment, including its trailing newline. Other users on the host can "
+            "read it, so it must not contain a plaintext password.",
             required=True,
             replaces=True,
             secret=True,

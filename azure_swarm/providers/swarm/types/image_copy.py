@@ -24,43 +24,44 @@ class ImageCopy(kit.ResourceType):
 
     token = "swarm:index:ImageCopy"
     description = (
-        "An image copied from another registry. One that is named by its digest is "
-        "copied whole, so that it keeps the digest."
+        "A container image copied from another registry. An image that is specified by digest "
+        "is copied with all its platforms, to preserve the digest."
     )
     inputs = {
         "source": kit.Property(
             "string",
-            "The image, such as server/shop/web@sha256:…; a tag works too.",
+            "The source image, specified by digest (server/shop/web@sha256:…) or by tag.",
             required=True,
         ),
         "sourceLogin": kit.Property(
             "object",
-            "The account that may pull it, with username and password; default none.",
+            "The credentials for pulling the source image: `username` and `password`. By "
+            "default, the image is pulled anonymously.",
             secret=True,
         ),
         "repository": kit.Property(
             "string",
-            "The name of the copy, such as shop/web.",
+            "The repository in the target registry, such as shop/web.",
             required=True,
             replaces=True,
         ),
         "login": kit.Property(
             "object",
-            "The account that may push the copy, with username, "
-            "password and serveraddress, the registry.",
+            "The credentials for pushing the copy: `username`, `password` and "
+            "`serveraddress`, which specifies the target registry.",
             secret=True,
             required=True,
         ),
         "authorities": kit.Property(
             "array",
-            "Authorities in PEM form to trust in addition to the system's; "
-            "default none.",
+            "Optional CA certificates to trust in addition to the system's CAs, in PEM "
+            "format.",
             default=[],
         ),
         "platforms": kit.Property(
             "array",
-            "What is copied of an image that is named by a tag, such as linux/amd64; "
-            "default all.",
+            "The platforms to copy, such as linux/amd64, if `source` is specified by tag. "
+            "Defaults to all platforms.",
         ),
     }
     outputs = {

@@ -41,13 +41,13 @@ class SshAuthority(StateOnly):
 
     token = "swarm:index:SshAuthority"
     description = (
-        "An SSH certificate authority for host keys, and the operator's key pair; "
-        "all keys are in OpenSSH form."
+        "An SSH certificate authority (CA) that signs host keys, and the operator's key pair. "
+        "All keys are in OpenSSH format."
     )
     inputs = {
         "comment": kit.Property(
             "string",
-            "The comment of the keys.",
+            "The comment to include in the generated SSH keys.",
             required=True,
             replaces=True,
         )
@@ -55,20 +55,20 @@ class SshAuthority(StateOnly):
     outputs = {
         "caPublicKey": kit.Property(
             "string",
-            "The authority's public key in OpenSSH form.",
+            "The CA's public key, in OpenSSH format.",
         ),
         "caPrivateKey": kit.Property(
             "string",
-            "The authority's private key in OpenSSH form.",
+            "The CA's private key, in OpenSSH format.",
             secret=True,
         ),
         "operatorPublicKey": kit.Property(
             "string",
-            "The operator's public key in OpenSSH form.",
+            "The operator's public key, in OpenSSH format.",
         ),
         "operatorPrivateKey": kit.Property(
             "string",
-            "The operator's private key in OpenSSH form.",
+            "The operator's private key, in OpenSSH format.",
             secret=True,
         ),
     }
@@ -84,8 +84,8 @@ class HostIdentity(StateOnly):
 
     token = "swarm:index:HostIdentity"
     description = (
-        "A host's SSH key pair and its certificate in OpenSSH form; "
-        "the host gets them in its user-data."
+        "A host's SSH key pair and certificate, in OpenSSH format. They are delivered to the "
+        "host in its user-data."
     )
     inputs = {
         "name": kit.Property(
@@ -96,26 +96,32 @@ class HostIdentity(StateOnly):
         ),
         "principals": kit.Property(
             "array",
-            "The names that the certificate is valid for; at least one.",
+            "The host names that the certificate is valid for. At least one is required.",
             required=True,
             replaces=True,
         ),
         "caPrivateKey": kit.Property(
             "string",
-            "The authority's private key.",
+            "The private key of the SSH CA that signs the certificate.",
             required=True,
             replaces=True,
             secret=True,
         ),
     }
     outputs = {
-        "publicKey": kit.Property("string", "The public key in OpenSSH form."),
+        "publicKey": kit.Property(
+            "string",
+            "The host's public key, in OpenSSH format.",
+        ),
         "privateKey": kit.Property(
             "string",
-            "The private key in OpenSSH form.",
+            "The host's private key, in OpenSSH format.",
             secret=True,
         ),
-        "certificate": kit.Property("string", "The host certificate in OpenSSH form."),
+        "certificate": kit.Property(
+            "string",
+            "The host's certificate, in OpenSSH format.",
+        ),
     }
 
     def check(self, inputs: Plain, old_inputs: Plain) -> kit.CheckResult:
@@ -148,10 +154,10 @@ class RandomToken(StateOnly):
         )
     }
     outputs = {
-        "value": kit.Property("string", "The text.", secret=True),
+        "value": kit.Property("string", "The generated token.", secret=True),
         "hash": kit.Property(
             "string",
-            "Its bcrypt hash, for files of accounts as htpasswd writes them.",
+            "The token's bcrypt hash, for use in htpasswd files.",
             secret=True,
         ),
     }

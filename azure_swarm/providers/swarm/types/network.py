@@ -39,7 +39,7 @@ class Network(kit.ResourceType):
     """A swarm-scoped network."""
 
     token = "swarm:index:Network"
-    description = "A network of the swarm."
+    description = "A swarm-scoped Docker network."
     inputs = {
         "name": kit.Property(
             "string",
@@ -49,24 +49,28 @@ class Network(kit.ResourceType):
         ),
         "spec": kit.Property(
             "object",
-            "Engine API NetworkCreate without Name.",
+            "The network's configuration, as the body of a Docker Engine API NetworkCreate "
+            "request without `Name`.",
             required=True,
             replaces=True,
         ),
         "external": kit.Property(
             "boolean",
-            "Whether a network of this name is used as it is, whoever has created it.",
+            "Whether to adopt an existing network with this name unchanged, regardless of who "
+            "created it.",
         ),
     }
     outputs = {
         "networkId": kit.Property("string", "The network's id."),
         "objectName": kit.Property(
             "string",
-            "The name on the swarm: with a hash where the plain one was taken.",
+            "The network's name in the swarm. It ends with a hash if `name` was already in "
+            "use.",
         ),
         "replaced": kit.Property(
             "array",
-            "The ids of the networks that it replaces, until Pulumi deletes them.",
+            "The ids of the old networks that this network replaces, which Pulumi deletes "
+            "later.",
         ),
     }
 

@@ -127,50 +127,50 @@ class SwarmNode(kit.ResourceType):
 
     token = "swarm:index:SwarmNode"
     description = (
-        "A host's membership in the swarm. It leaves without losing a request or the "
-        "quorum."
+        "A host's membership in the swarm. When this resource is deleted, the host leaves the "
+        "swarm without dropping requests or breaking the managers' quorum."
     )
     inputs = {
         "host": HOST_INPUT,
         "role": kit.Property(
             "string",
-            "worker or manager; changes in place.",
+            "The node's role: `worker` or `manager`. A change is applied in place.",
             required=True,
             choices=[role.value for role in Role],
         ),
         "labels": kit.Property(
             "object",
-            "The node's labels; default none.",
+            "The node's labels, if any.",
             default={},
         ),
         "availability": kit.Property(
             "string",
-            "active, pause or drain.",
+            "The node's availability: `active`, `pause` or `drain`.",
             default="active",
             choices=["active", "pause", "drain"],
         ),
         "drainSeconds": kit.Property(
             "integer",
-            "How long a load balancer may go on sending requests to a host that is "
-            "not ready; 0 without one.",
+            "How many seconds a load balancer may continue sending requests to a host that is "
+            "no longer ready. Use 0 if there is no load balancer.",
             default=0,
         ),
         "readySeconds": kit.Property(
             "integer",
-            "How long a host must be ready until a load balancer sends it requests; "
-            "0 without one.",
+            "How many seconds a host must be ready before a load balancer sends it requests. "
+            "Use 0 if there is no load balancer.",
             default=0,
         ),
         "timeoutSeconds": kit.Property(
             "integer",
-            "How long each step may take; `custom_timeouts` override it. "
-            "A host takes several steps to join or leave.",
+            "The timeout in seconds for each of the steps that a host takes to join or leave "
+            "the swarm. The `custom_timeouts` resource option overrides it.",
             default=_STEP_SECONDS,
         ),
     }
     outputs = {
         "nodeId": kit.Property("string", "The node's id."),
-        "address": kit.Property("string", "The node's address on the subnet."),
+        "address": kit.Property("string", "The node's IP address in the subnet."),
     }
 
     def __init__(self, client: SwarmClientSource) -> None:

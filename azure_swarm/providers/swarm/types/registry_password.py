@@ -31,32 +31,42 @@ class RegistryPassword(kit.ResourceType):
 
     token = "swarm:index:RegistryPassword"
     description = (
-        "A password of a token of Azure Container Registry, "
-        "created with the login that azure-native uses."
+        "A password for an Azure Container Registry token. It is created with the same Azure "
+        "login that azure-native uses."
     )
     inputs = {
         "tokenId": kit.Property(
             "string",
-            "The token's id on Azure.",
+            "The token's Azure resource id.",
             required=True,
             replaces=True,
         ),
-        "rotation": kit.Property("string", "Any string.", default="", replaces=True),
+        "rotation": kit.Property(
+            "string",
+            "An arbitrary string. Change it to rotate the password.",
+            default="",
+            replaces=True,
+        ),
         "server": kit.Property(
             "string",
-            "The registry's server, if it has a firewall.",
+            "The registry's login server. Required only if `sources` is set.",
         ),
         "sources": kit.Property(
             "array",
-            "The networks that the firewall lets in. New ones are waited for.",
+            "The IP ranges that the registry's firewall allows. When they are set or changed, "
+            "the provider waits until the firewall allows the machine that runs Pulumi.",
         ),
     }
     outputs = {
         "value": kit.Property("string", "The password.", secret=True),
-        "name": kit.Property("string", "password1 or password2."),
+        "name": kit.Property(
+            "string",
+            "The token's slot that stores this password: `password1` or `password2`.",
+        ),
         "creationTime": kit.Property(
             "string",
-            "When Azure created it, which tells it from a later one.",
+            "The time when Azure created the password, which distinguishes it from a later "
+            "password in the same slot.",
         ),
     }
 

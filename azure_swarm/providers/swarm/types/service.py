@@ -61,7 +61,8 @@ class Service(kit.ResourceType):
 
     token = "swarm:index:Service"
     description = (
-        "A service on the swarm; it is complete when every task runs the wanted spec."
+        "A Docker swarm service. Creating or updating it waits until the service has "
+        "converged, which means that every task runs the desired spec."
     )
     inputs = {
         "name": kit.Property(
@@ -72,29 +73,37 @@ class Service(kit.ResourceType):
         ),
         "spec": kit.Property(
             "object",
-            "Engine API ServiceSpec without Name; "
-            "only another kind of mode replaces the service.",
+            "The service's configuration, as a Docker Engine API ServiceSpec without `Name`. "
+            "Changes are applied in place, except that switching the mode, such as from "
+            "replicated to global, replaces the service.",
             required=True,
         ),
         "registryAuth": kit.Property(
             "object",
-            "username, password and serveraddress of the registry; default none. "
-            "No task restarts for it, but what runs once on every host does so again.",
+            "Optional registry credentials: `username`, `password` and `serveraddress`. New "
+            "credentials alone do not restart tasks, with two exceptions: tasks that moved "
+            "from a drained node restart, and a one-off job that runs on every host runs "
+            "again.",
             secret=True,
         ),
         "diskId": kit.Property(
             "string",
-            "The disk with its volumes, which gets a snapshot before the tasks restart.",
+            "The Azure resource id of the data disk that stores the service's volumes. The "
+            "provider takes a snapshot of the disk, at most once per run, before an update "
+            "restarts the tasks.",
         ),
         "sharedWith": kit.Property(
             "array",
-            "The other services of its application that are meant to use its data on "
-            "hosts. With it, any other one stops before this one gets that data.",
+            "The other services in the same application that intentionally share this "
+            "service's host-local volumes or bind mounts. If set, the application's unlisted "
+            "services that write to this data are stopped before this service first writes to "
+            "it.",
         ),
         "timeoutSeconds": kit.Property(
             "integer",
-            "How long the tasks may stand still, beyond what the spec explains. "
-            "`custom_timeouts` limit the whole wait for them instead.",
+            "How many seconds the tasks may make no progress, in addition to the delays that "
+            "the spec configures. If set, the `custom_timeouts` resource option limits the "
+            "total wait instead.",
             default=_CONVERGE_SECONDS,
         ),
     }
@@ -102,8 +111,9 @@ class Service(kit.ResourceType):
         "serviceId": kit.Property("string", "The service's id."),
         "image": kit.Property(
             "string",
-            "The image in the swarm's spec, with the resolved digest of a tag. "
-            "An older state gets it with the next update or refresh.",
+            "The image in the live service's spec, including the digest if its tag was "
+            "resolved. If an older state is missing this output, the next update or refresh "
+            "adds it.",
         ),
     }
     # The state records the spec as applied: `_read_outputs` omits deferred changes.

@@ -44,72 +44,75 @@ class Swarm(kit.ResourceType):
 
     token = "swarm:index:Swarm"
     description = (
-        "A Docker swarm: started on the first manager, "
-        "or adopted if one of the managers is already in one."
+        "A Docker swarm. If one of the managers already belongs to a swarm, that swarm is "
+        "adopted. Otherwise, a new swarm is initialized on the first manager."
     )
     inputs = {
         "managers": kit.Property(
             "array",
-            "The managers' host names; a new swarm starts on the first.",
+            "The managers' host names. A new swarm is initialized on the first host.",
             required=True,
         ),
         "nodes": kit.Property(
             "object",
-            "By host name, the `Role` and `Labels` of all nodes "
-            "(Engine API: NodeSpec). With it, a change that would take a service "
-            "from its volumes is refused before any node changes.",
+            "The `Role` and `Labels` of every node (Docker Engine API NodeSpec), keyed by "
+            "host name. If set, an update that would separate a service from its volumes is "
+            "rejected before any node changes.",
         ),
         "movingVolumes": kit.Property(
             "array",
-            "The volumes that an `AttachedDisk` takes along to their services.",
+            "The volumes that an `AttachedDisk` moves between hosts together with their "
+            "services.",
         ),
         "autolock": kit.Property(
             "boolean",
-            "Whether managers need a key to restart.",
+            "Whether managers must be unlocked with a key after they restart.",
             default=False,
         ),
         "taskHistoryLimit": kit.Property(
             "integer",
-            "How many old tasks each slot keeps.",
+            "The number of old tasks to retain for each replica slot.",
             default=_HISTORY,
         ),
         "certificateHours": kit.Property(
             "integer",
-            "How long the certificates of nodes are valid; 2160 hours are 90 days.",
+            "The validity period of node certificates, in hours (2160 hours is 90 days).",
             default=_CERTIFICATE_HOURS,
         ),
         "tokenRotation": kit.Property(
             "string",
-            "Any string; a change rotates the join tokens and the unlock key.",
+            "An arbitrary string. Change it to rotate the join tokens and the unlock key.",
             default="",
         ),
         "defaultAddressPools": kit.Property(
             "array",
-            "The IPv4 networks that hold the subnets of swarm's networks. "
-            "A new swarm has 10.0.0.0/8 by default. "
-            "This and the next two are fixed once the swarm runs; "
-            "an adopted swarm may have any if you leave them out.",
+            "The IPv4 ranges from which the swarm allocates its networks' subnets. Defaults "
+            "to 10.0.0.0/8 for a new swarm. Cannot change after the swarm is initialized. If "
+            "omitted, an adopted swarm keeps its current value.",
         ),
         "subnetSize": kit.Property(
             "integer",
-            "The prefix length of these subnets, at most 29. "
-            "A new swarm has 24 by default.",
+            "The prefix length of the subnets allocated from `defaultAddressPools`, at most "
+            "29. Defaults to 24 for a new swarm. Cannot change after the swarm is "
+            "initialized. If omitted, an adopted swarm keeps its current value.",
         ),
         "dataPathPort": kit.Property(
             "integer",
-            "The UDP port of overlay networks, from 1024 to 49151. "
-            "A new swarm has 4789 by default.",
+            "The UDP port for overlay network traffic, from 1024 to 49151. Defaults to 4789 "
+            "for a new swarm. Cannot change after the swarm is initialized. If omitted, an "
+            "adopted swarm keeps its current value.",
         ),
     }
     outputs = {
         "swarmId": kit.Property("string", "The swarm's id."),
         "addressBook": kit.Property(
             "array",
-            "The wanted managers and those of the swarm.",
+            "The host names of the desired managers, followed by the swarm's other managers.",
         ),
         "unlockKey": kit.Property(
             "string",
-            "The key that managers need after a restart; empty without autolock.",
+            "The key that unlocks managers after a restart, or empty if `autolock` is "
+            "disabled.",
             secret=True,
         ),
     }

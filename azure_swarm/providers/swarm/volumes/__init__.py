@@ -8,6 +8,7 @@ resource (types/attached_disk.py), and `ManagedDisk.attach` sends the request to
 - `host_disk` formats and mounts the disk on a host, and copies volumes to it.
 - `disk_users` decides which services must stop, and `disk_services` stops and restarts them.
 - `snapshots` takes backups, and a snapshot before an update.
+- `backup_vault` manages the Azure Backup vault that takes scheduled backups.
 - `copies` asks the swarm and the hosts where data is actually stored.
 - `data_loss` uses those locations to decide whether a change would lose data.
 - `node_data` runs that check before hosts change, and `service_data` before a service does.
