@@ -15,35 +15,41 @@ class ProviderArgs(TypedDict):
     """Arguments of `Provider`."""
 
     user: pulumi.Input[str]
-    """The user on the jump host and the hosts. On hosts, it must be in the group docker and may use sudo."""
+    """The SSH user on the jump host and the other hosts. On the other hosts, the user must be in the `docker` group and
+    have permission to use sudo."""
     operator_private_key: pulumi.Input[str]
-    """The operator's private key in OpenSSH form. Always a secret."""
+    """The operator's SSH private key, in OpenSSH format. Always a secret."""
     ca_public_key: pulumi.Input[str]
-    """The authority whose host certificates are trusted, and no other."""
+    """The SSH CA's public key. Only host certificates signed by this CA are trusted."""
     managers: pulumi.Input[Sequence[Any]]
-    """The names of the wanted managers, the bootstrap manager first."""
+    """The host names of the desired managers, with the bootstrap manager first."""
     jump_host: NotRequired[pulumi.Input[str | None]]
-    """The jump host's address; without it, hosts are reached directly."""
+    """The jump host's IP address or hostname. If omitted, no jump host is used."""
     jump_port: NotRequired[pulumi.Input[int | None]]
     """The jump host's SSH port. Default 22."""
     jump_name: NotRequired[pulumi.Input[str | None]]
-    """The principal in the jump host's certificate; default its address."""
+    """The principal expected in the jump host's SSH certificate. Defaults to `jumpHost`."""
     proxy_command: NotRequired[pulumi.Input[str | None]]
-    """A command that connects its input and output to a host's SSH; %h and %p are its name and port."""
+    """An SSH proxy command, which connects its stdin and stdout to a host's SSH port. %h and %p are replaced with the
+    host's name and port."""
     addresses: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """The hosts' private addresses by name. A host without one is reached by its name, and so are all hosts by a proxy
-    command."""
+    """The hosts' private IP addresses, keyed by host name. Unlisted hosts are reached by name. With `proxyCommand`, all
+    hosts are reached by name."""
     max_unavailable: NotRequired[pulumi.Input[int | None]]
-    """How many workers may leave at the same time, at least 1. Default 4."""
+    """The maximum number of workers that may drain or leave the swarm at the same time. Must be at least 1. Default
+    4."""
     resolve_image: NotRequired[pulumi.Input[str | None]]
-    """When the registry says which digest a tag means: always (the default), changed or never."""
+    """When to resolve a service's image tag to a digest: `always` (on every `up`, the default), `changed` (when the
+    image reference changes) or `never`."""
     allow_data_loss: NotRequired[pulumi.Input[Sequence[Any] | None]]
-    """The volumes (by name) and hosts' folders (by path) that a change may take from their services; default none."""
+    """The volumes (by name) and bind mounts (by host path) whose data services are allowed to lose in an update. Empty
+    by default."""
     restore_failed_updates: NotRequired[pulumi.Input[bool | None]]
-    """Whether a service returns to its previous version when its update fails, unless its FailureAction is pause or
-    continue; default false."""
+    """Whether to roll a service back to its previous version when its update fails. Does not apply if its
+    `FailureAction` is `pause` or `continue`. Defaults to false."""
     forwards: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """Local addresses (ip:port) that end at a port of a host (host:port) while a command runs; default none."""
+    """Port forwards that stay open while a Pulumi command runs. Maps each local endpoint (ip:port) to a port on a host
+    (host:port). Empty by default."""
 
 
 class Provider(base.Provider):
@@ -60,23 +66,24 @@ class SshAuthorityArgs(TypedDict):
     """Arguments of `SshAuthority`."""
 
     comment: pulumi.Input[str]
-    """The comment of the keys. A change replaces the resource."""
+    """The comment to include in the generated SSH keys. A change replaces the resource."""
 
 
 class SshAuthority(base.Resource):
-    """An SSH certificate authority for host keys, and the operator's key pair; all keys are in OpenSSH form."""
+    """An SSH certificate authority (CA) that signs host keys, and the operator's key pair. All keys are in OpenSSH
+    format."""
 
     token = "swarm:index:SshAuthority"
     secret_outputs = ["ca_private_key", "operator_private_key"]
 
     ca_public_key: pulumi.Output[str]
-    """The authority's public key in OpenSSH form."""
+    """The CA's public key, in OpenSSH format."""
     ca_private_key: pulumi.Output[str]
-    """The authority's private key in OpenSSH form."""
+    """The CA's private key, in OpenSSH format."""
     operator_public_key: pulumi.Output[str]
-    """The operator's public key in OpenSSH form."""
+    """The operator's public key, in OpenSSH format."""
     operator_private_key: pulumi.Output[str]
-    """The operator's private key in OpenSSH form."""
+    """The operator's private key, in OpenSSH format."""
 
     def __init__(self, name: str, args: SshAuthorityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -88,24 +95,24 @@ class HostIdentityArgs(TypedDict):
     name: pulumi.Input[str]
     """The host's name, which is the certificate's key id. A change replaces the resource."""
     principals: pulumi.Input[Sequence[Any]]
-    """The names that the certificate is valid for; at least one. A change replaces the resource."""
+    """The host names that the certificate is valid for. At least one is required. A change replaces the resource."""
     ca_private_key: pulumi.Input[str]
-    """The authority's private key. Always a secret. A change replaces the resource."""
+    """The private key of the SSH CA that signs the certificate. Always a secret. A change replaces the resource."""
 
 
 class HostIdentity(base.Resource):
-    """A host's SSH key pair and its certificate in OpenSSH form; the host gets them in its user-data."""
+    """A host's SSH key pair and certificate, in OpenSSH format. They are delivered to the host in its user-data."""
 
     token = "swarm:index:HostIdentity"
     secret_inputs = ["ca_private_key"]
     secret_outputs = ["private_key"]
 
     public_key: pulumi.Output[str]
-    """The public key in OpenSSH form."""
+    """The host's public key, in OpenSSH format."""
     private_key: pulumi.Output[str]
-    """The private key in OpenSSH form."""
+    """The host's private key, in OpenSSH format."""
     certificate: pulumi.Output[str]
-    """The host certificate in OpenSSH form."""
+    """The host's certificate, in OpenSSH format."""
 
     def __init__(self, name: str, args: HostIdentityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -125,9 +132,9 @@ class RandomToken(base.Resource):
     secret_outputs = ["value", "hash"]
 
     value: pulumi.Output[str]
-    """The text."""
+    """The generated token."""
     hash: pulumi.Output[str]
-    """Its bcrypt hash, for files of accounts as htpasswd writes them."""
+    """The token's bcrypt hash, for use in htpasswd files."""
 
     def __init__(self, name: str, args: RandomTokenArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -137,18 +144,19 @@ class FixedOutputArgs(TypedDict):
     """Arguments of `FixedOutput`."""
 
     owner_id: pulumi.Input[str]
-    """The id of the other resource. A change replaces the resource."""
+    """The id of the resource that produces the output. A change replaces the resource."""
     output: pulumi.Input[str]
-    """Its output."""
+    """The output to store."""
 
 
 class FixedOutput(base.Resource):
-    """An output of another resource that stays known in a preview, unless that resource is replaced."""
+    """Stores another resource's output so that the value stays known during a preview, unless that resource is
+    replaced."""
 
     token = "swarm:index:FixedOutput"
 
     value: pulumi.Output[str]
-    """The output as it was last known."""
+    """The last known value of `output`."""
 
     def __init__(self, name: str, args: FixedOutputArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -158,17 +166,19 @@ class RegistryPasswordArgs(TypedDict):
     """Arguments of `RegistryPassword`."""
 
     token_id: pulumi.Input[str]
-    """The token's id on Azure. A change replaces the resource."""
+    """The token's Azure resource id. A change replaces the resource."""
     rotation: NotRequired[pulumi.Input[str | None]]
-    """Any string. Default empty. A change replaces the resource."""
+    """An arbitrary string. Change it to rotate the password. Default empty. A change replaces the resource."""
     server: NotRequired[pulumi.Input[str | None]]
-    """The registry's server, if it has a firewall."""
+    """The registry's login server. Required only if `sources` is set."""
     sources: NotRequired[pulumi.Input[Sequence[Any] | None]]
-    """The networks that the firewall lets in. New ones are waited for."""
+    """The IP ranges that the registry's firewall allows. When they are set or changed, the provider waits until the
+    firewall allows the machine that runs Pulumi."""
 
 
 class RegistryPassword(base.Resource):
-    """A password of a token of Azure Container Registry, created with the login that azure-native uses."""
+    """A password for an Azure Container Registry token. It is created with the same Azure login that azure-native
+    uses."""
 
     token = "swarm:index:RegistryPassword"
     secret_outputs = ["value"]
@@ -176,9 +186,9 @@ class RegistryPassword(base.Resource):
     value: pulumi.Output[str]
     """The password."""
     name: pulumi.Output[str]
-    """password1 or password2."""
+    """The token's slot that stores this password: `password1` or `password2`."""
     creation_time: pulumi.Output[str]
-    """When Azure created it, which tells it from a later one."""
+    """The time when Azure created the password, which distinguishes it from a later password in the same slot."""
 
     def __init__(self, name: str, args: RegistryPasswordArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -188,22 +198,24 @@ class ImageCopyArgs(TypedDict):
     """Arguments of `ImageCopy`."""
 
     source: pulumi.Input[str]
-    """The image, such as server/shop/web@sha256:…; a tag works too."""
+    """The source image, specified by digest (server/shop/web@sha256:…) or by tag."""
     repository: pulumi.Input[str]
-    """The name of the copy, such as shop/web. A change replaces the resource."""
+    """The repository in the target registry, such as shop/web. A change replaces the resource."""
     login: pulumi.Input[Mapping[str, Any]]
-    """The account that may push the copy, with username, password and serveraddress, the registry. Always a secret."""
+    """The credentials for pushing the copy: `username`, `password` and `serveraddress`, which specifies the target
+    registry. Always a secret."""
     source_login: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """The account that may pull it, with username and password; default none. Always a secret."""
+    """The credentials for pulling the source image: `username` and `password`. By default, the image is pulled
+    anonymously. Always a secret."""
     authorities: NotRequired[pulumi.Input[Sequence[Any] | None]]
-    """Authorities in PEM form to trust in addition to the system's; default none."""
+    """Optional CA certificates to trust in addition to the system's CAs, in PEM format."""
     platforms: NotRequired[pulumi.Input[Sequence[Any] | None]]
-    """What is copied of an image that is named by a tag, such as linux/amd64; default all."""
+    """The platforms to copy, such as linux/amd64, if `source` is specified by tag. Defaults to all platforms."""
 
 
 class ImageCopy(base.Resource):
-    """An image copied from another registry. One that is named by its digest is copied whole, so that it keeps the
-    digest."""
+    """A container image copied from another registry. An image that is specified by digest is copied with all its
+    platforms, to preserve the digest."""
 
     token = "swarm:index:ImageCopy"
     secret_inputs = ["source_login", "login"]
@@ -221,17 +233,18 @@ class ServerCertificateArgs(TypedDict):
     """Arguments of `ServerCertificate`."""
 
     address: pulumi.Input[str]
-    """The server's IP address, or a name without dots. A change replaces the resource."""
+    """The server's IP address, or a hostname without dots. A change replaces the resource."""
 
 
 class ServerCertificate(base.Resource):
-    """A server's TLS key and certificate, and the authority that signed it and nothing else; all in PEM form."""
+    """A server's TLS key and certificate, with a dedicated CA that signs only this certificate. All outputs are in PEM
+    format."""
 
     token = "swarm:index:ServerCertificate"
     secret_outputs = ["private_key"]
 
     authority: pulumi.Output[str]
-    """The certificate of the authority, which clients trust."""
+    """The CA certificate that clients must trust."""
     certificate: pulumi.Output[str]
     """The server's certificate."""
     private_key: pulumi.Output[str]
@@ -247,35 +260,38 @@ class HostReadyArgs(TypedDict):
     host: pulumi.Input[str]
     """The host's name. A change replaces the resource."""
     existing: NotRequired[pulumi.Input[bool | None]]
-    """Whether the machine is older than the program; then a failure of cloud-init is only a warning. Default no."""
+    """Whether the host is an existing machine that the program did not create. If true, a cloud-init failure causes
+    only a warning. Default no."""
     docker_version: NotRequired[pulumi.Input[str | None]]
-    """The version that Docker's engine must have; empty for any. Default empty."""
+    """The required Docker engine version, or empty to accept any version. Default empty."""
     boot_config: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """What the host has booted with of the user's cloud-config: a hash of each part that only a new host can get.
-    Always a secret."""
+    """Hashes of the parts of the user's cloud-config that apply only at first boot. They record the host's
+    configuration, to detect changes that require a new host. Always a secret."""
     timeout_seconds: NotRequired[pulumi.Input[int | None]]
-    """How long to wait for SSH, cloud-init and the engine together; `custom_timeouts` override it. Default 900."""
+    """The total time to wait for SSH, cloud-init and the Docker engine, in seconds. The `custom_timeouts` resource
+    option overrides it. Default 900."""
     drain_seconds: NotRequired[pulumi.Input[int | None]]
-    """For a host that serves outside the swarm: how long a load balancer may go on sending requests to it."""
+    """How many seconds a load balancer may continue sending requests to a host that is being removed. Set this for a
+    host that serves requests outside the swarm."""
     access: NotRequired[pulumi.Input[str | None]]
-    """By what hosts are reached, such as the name of the jump host. After a change, 'up' fails before it deletes the
-    old way unless a host answers by the new one."""
+    """Identifies the SSH route to the hosts, for example by the jump host's name. If it changes and no host responds
+    through the new route, `up` fails before deleting the old route."""
 
 
 class HostReady(base.Resource):
-    """Waits until a host has booted, and fails with the host's own cloud-init errors."""
+    """Waits until a host has booted. If cloud-init fails, the resource fails and reports cloud-init's errors."""
 
     token = "swarm:index:HostReady"
     secret_inputs = ["boot_config"]
 
     engine_version: pulumi.Output[str]
-    """The engine's version."""
+    """The Docker engine's version."""
     engine_id: pulumi.Output[str]
-    """The engine's id; each machine has another."""
+    """The Docker engine's id, which is unique to each machine."""
     cpus: pulumi.Output[int]
-    """How many processors."""
+    """The host's number of vCPUs."""
     memory_bytes: pulumi.Output[int]
-    """How much memory."""
+    """The host's total memory in bytes."""
 
     def __init__(self, name: str, args: HostReadyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -287,25 +303,27 @@ class HostSoftwareArgs(TypedDict):
     host: pulumi.Input[str]
     """The host's name. A change replaces the resource."""
     version: pulumi.Input[str]
-    """A hash of the files, so that other files are a change."""
+    """A hash of the managed files, so that a change to them triggers an update."""
     boot_version: NotRequired[pulumi.Input[int | None]]
-    """The version of what a host boots with, which only a new host can get. Default 0."""
+    """The version of the host's first-boot configuration, which can be upgraded only by replacing the host. Default
+    0."""
     flatcar: NotRequired[pulumi.Input[bool | None]]
     """Whether the host runs Flatcar. Default no."""
     unattended_upgrades: NotRequired[pulumi.Input[bool | None]]
-    """Whether the host installs security updates. Default no."""
+    """Whether the host installs security updates automatically. Default no."""
     monitoring: NotRequired[pulumi.Input[bool | None]]
     """Whether the host writes metrics. Default no."""
     metadata_for_containers: NotRequired[pulumi.Input[bool | None]]
-    """Whether containers reach Azure's metadata service. Default no."""
+    """Whether containers can access the Azure Instance Metadata Service. Default no."""
     automation: NotRequired[pulumi.Input[bool | None]]
-    """Whether the host helps to start jobs by the clock and to scale services."""
+    """Whether the host takes part in starting scheduled jobs and autoscaling services."""
     config: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """The files and packages of the user's cloud-config. Always a secret."""
+    """The files to write and the packages to install, from the user's cloud-config. Always a secret."""
 
 
 class HostSoftware(base.Resource):
-    """Brings the firewall, the hardening and other files of a running host up to date. No task restarts."""
+    """Updates the firewall, the hardening settings and other managed files on a running host, without restarting
+    tasks."""
 
     token = "swarm:index:HostSoftware"
     secret_inputs = ["config"]
@@ -322,12 +340,12 @@ class HostTextArgs(TypedDict):
     path: pulumi.Input[str]
     """The file's path. A change replaces the resource."""
     text: pulumi.Input[str]
-    """The text, with its last line break. The host's other users can see it, so it must be no password. Always a
-    secret. A change replaces the resource."""
+    """The text fragment, including its trailing newline. Other users on the host can read it, so it must not contain a
+    plaintext password. Always a secret. A change replaces the resource."""
 
 
 class HostText(base.Resource):
-    """A text in a file of a host, such as an account. Other resources may add texts to the same file."""
+    """A text fragment in a file on a host, such as a user entry. Other resources may add fragments to the same file."""
 
     token = "swarm:index:HostText"
     secret_inputs = ["text"]
@@ -342,11 +360,12 @@ class HostOperatorsArgs(TypedDict):
     host: pulumi.Input[str]
     """The host's name. A change replaces the resource."""
     operators: pulumi.Input[Mapping[str, Any]]
-    """By name, a list of public keys without comments."""
+    """Maps each operator's name to a list of SSH public keys, without key comments."""
 
 
 class HostOperators(base.Resource):
-    """The people who may log in to a running host with their own keys. Its log names them."""
+    """Manages the people who may log in to a running host with their own SSH keys. The host's log identifies them by
+    name."""
 
     token = "swarm:index:HostOperators"
 
@@ -358,24 +377,25 @@ class AttachedDiskArgs(TypedDict):
     """Arguments of `AttachedDisk`."""
 
     disk_id: pulumi.Input[str]
-    """The disk's id on Azure. A change replaces the resource."""
+    """The data disk's Azure resource id. A change replaces the resource."""
     host: pulumi.Input[str]
-    """The host that is to have the disk."""
+    """The name of the host to attach the data disk to."""
     size_gib: pulumi.Input[int]
-    """The disk's size. The file system grows with it."""
+    """The data disk's size in GiB. When it increases, the file system is expanded."""
     services: pulumi.Input[Mapping[str, Any]]
-    """The volumes on the disk, by the service that uses them."""
+    """The volumes to store on the data disk, keyed by the service that uses them."""
     machine_id: NotRequired[pulumi.Input[str | None]]
-    """The id of its machine on Azure; default in the resource group of the disk."""
+    """The Azure resource id of the host's VM. Defaults to the VM with the host's name in the data disk's resource
+    group."""
     zone: NotRequired[pulumi.Input[str | None]]
-    """The zone of that machine; empty for none. Default empty."""
+    """The availability zone of the host's VM, or empty if the VM has no zone. Default empty."""
     registry_auths: NotRequired[pulumi.Input[Sequence[Any] | None]]
-    """The accounts with which a host pulls the services' images before they stop, each with username, password and
-    serveraddress; default none. Always a secret."""
+    """The registry credentials that the host uses to pull the services' images before the services stop for a disk
+    move. Each entry contains `username`, `password` and `serveraddress`. Empty by default. Always a secret."""
 
 
 class AttachedDisk(base.Resource):
-    """Keeps the volumes of services on a managed disk, and the disk on the host that is to have it."""
+    """Stores services' volumes on an Azure managed disk, and keeps this data disk attached to the specified host."""
 
     token = "swarm:index:AttachedDisk"
     secret_inputs = ["registry_auths"]
@@ -388,23 +408,23 @@ class BackupScheduleArgs(TypedDict):
     """Arguments of `BackupSchedule`."""
 
     disk_id: pulumi.Input[str]
-    """The disk's id on Azure. A change replaces the resource."""
+    """The disk's Azure resource id. A change replaces the resource."""
     schedule: pulumi.Input[str]
-    """A cron expression in UTC."""
+    """The backup schedule, as a cron expression in UTC."""
     keep_days: pulumi.Input[int]
-    """How long a backup stays."""
+    """The number of days to retain each backup."""
 
 
 class BackupSchedule(base.Resource):
-    """Backups of a managed disk by Azure Disk Backup, which outlive this resource. It uses the login that azure-native
-    uses."""
+    """Schedules backups of a managed disk with Azure Disk Backup. Deleting this resource keeps the existing backups. It
+    uses the same Azure login as azure-native."""
 
     token = "swarm:index:BackupSchedule"
 
     vault_id: pulumi.Output[str]
-    """The id of the Backup vault."""
+    """The Backup vault's Azure resource id."""
     since: pulumi.Output[str]
-    """When this schedule began, in ISO 8601."""
+    """The time when the current schedule took effect, in ISO 8601 format."""
 
     def __init__(self, name: str, args: BackupScheduleArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -418,9 +438,11 @@ class ContainerArgs(TypedDict):
     name: pulumi.Input[str]
     """The container's name. A change replaces the resource."""
     spec: pulumi.Input[Mapping[str, Any]]
-    """Engine API ContainerCreate. Always a secret. A change replaces the resource."""
+    """The container's configuration, as the body of a Docker Engine API ContainerCreate request. Always a secret. A
+    change replaces the resource."""
     ready_seconds: NotRequired[pulumi.Input[int | None]]
-    """How long a load balancer needs until it sends requests to the container. Default 0."""
+    """How many seconds to wait after the container starts, so that a load balancer has time to begin sending it
+    requests. Default 0."""
 
 
 class Container(base.Resource):
@@ -440,31 +462,34 @@ class SwarmArgs(TypedDict):
     """Arguments of `Swarm`."""
 
     managers: pulumi.Input[Sequence[Any]]
-    """The managers' host names; a new swarm starts on the first."""
+    """The managers' host names. A new swarm is initialized on the first host."""
     nodes: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """By host name, the `Role` and `Labels` of all nodes (Engine API: NodeSpec). With it, a change that would take a
-    service from its volumes is refused before any node changes."""
+    """The `Role` and `Labels` of every node (Docker Engine API NodeSpec), keyed by host name. If set, an update that
+    would separate a service from its volumes is rejected before any node changes."""
     moving_volumes: NotRequired[pulumi.Input[Sequence[Any] | None]]
-    """The volumes that an `AttachedDisk` takes along to their services."""
+    """The volumes that an `AttachedDisk` moves between hosts together with their services."""
     autolock: NotRequired[pulumi.Input[bool | None]]
-    """Whether managers need a key to restart. Default no."""
+    """Whether managers must be unlocked with a key after they restart. Default no."""
     task_history_limit: NotRequired[pulumi.Input[int | None]]
-    """How many old tasks each slot keeps. Default 5."""
+    """The number of old tasks to retain for each replica slot. Default 5."""
     certificate_hours: NotRequired[pulumi.Input[int | None]]
-    """How long the certificates of nodes are valid; 2160 hours are 90 days. Default 2160."""
+    """The validity period of node certificates, in hours (2160 hours is 90 days). Default 2160."""
     token_rotation: NotRequired[pulumi.Input[str | None]]
-    """Any string; a change rotates the join tokens and the unlock key. Default empty."""
+    """An arbitrary string. Change it to rotate the join tokens and the unlock key. Default empty."""
     default_address_pools: NotRequired[pulumi.Input[Sequence[Any] | None]]
-    """The IPv4 networks that hold the subnets of swarm's networks. A new swarm has 10.0.0.0/8 by default. This and the
-    next two are fixed once the swarm runs; an adopted swarm may have any if you leave them out."""
+    """The IPv4 ranges from which the swarm allocates its networks' subnets. Defaults to 10.0.0.0/8 for a new swarm.
+    Cannot change after the swarm is initialized. If omitted, an adopted swarm keeps its current value."""
     subnet_size: NotRequired[pulumi.Input[int | None]]
-    """The prefix length of these subnets, at most 29. A new swarm has 24 by default."""
+    """The prefix length of the subnets allocated from `defaultAddressPools`, at most 29. Defaults to 24 for a new
+    swarm. Cannot change after the swarm is initialized. If omitted, an adopted swarm keeps its current value."""
     data_path_port: NotRequired[pulumi.Input[int | None]]
-    """The UDP port of overlay networks, from 1024 to 49151. A new swarm has 4789 by default."""
+    """The UDP port for overlay network traffic, from 1024 to 49151. Defaults to 4789 for a new swarm. Cannot change
+    after the swarm is initialized. If omitted, an adopted swarm keeps its current value."""
 
 
 class Swarm(base.Resource):
-    """A Docker swarm: started on the first manager, or adopted if one of the managers is already in one."""
+    """A Docker swarm. If one of the managers already belongs to a swarm, that swarm is adopted. Otherwise, a new swarm
+    is initialized on the first manager."""
 
     token = "swarm:index:Swarm"
     secret_outputs = ["unlock_key"]
@@ -472,9 +497,9 @@ class Swarm(base.Resource):
     swarm_id: pulumi.Output[str]
     """The swarm's id."""
     address_book: pulumi.Output[Sequence[Any]]
-    """The wanted managers and those of the swarm."""
+    """The host names of the desired managers, followed by the swarm's other managers."""
     unlock_key: pulumi.Output[str]
-    """The key that managers need after a restart; empty without autolock."""
+    """The key that unlocks managers after a restart, or empty if `autolock` is disabled."""
 
     def __init__(self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -486,29 +511,32 @@ class SwarmNodeArgs(TypedDict):
     host: pulumi.Input[str]
     """The host's name. A change replaces the resource."""
     role: pulumi.Input[str]
-    """worker or manager; changes in place."""
+    """The node's role: `worker` or `manager`. A change is applied in place."""
     labels: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """The node's labels; default none."""
+    """The node's labels, if any."""
     availability: NotRequired[pulumi.Input[str | None]]
-    """active, pause or drain. Default active."""
+    """The node's availability: `active`, `pause` or `drain`. Default active."""
     drain_seconds: NotRequired[pulumi.Input[int | None]]
-    """How long a load balancer may go on sending requests to a host that is not ready; 0 without one. Default 0."""
+    """How many seconds a load balancer may continue sending requests to a host that is no longer ready. Use 0 if there
+    is no load balancer. Default 0."""
     ready_seconds: NotRequired[pulumi.Input[int | None]]
-    """How long a host must be ready until a load balancer sends it requests; 0 without one. Default 0."""
+    """How many seconds a host must be ready before a load balancer sends it requests. Use 0 if there is no load
+    balancer. Default 0."""
     timeout_seconds: NotRequired[pulumi.Input[int | None]]
-    """How long each step may take; `custom_timeouts` override it. A host takes several steps to join or leave. Default
-    180."""
+    """The timeout in seconds for each of the steps that a host takes to join or leave the swarm. The `custom_timeouts`
+    resource option overrides it. Default 180."""
 
 
 class SwarmNode(base.Resource):
-    """A host's membership in the swarm. It leaves without losing a request or the quorum."""
+    """A host's membership in the swarm. When this resource is deleted, the host leaves the swarm without dropping
+    requests or breaking the managers' quorum."""
 
     token = "swarm:index:SwarmNode"
 
     node_id: pulumi.Output[str]
     """The node's id."""
     address: pulumi.Output[str]
-    """The node's address on the subnet."""
+    """The node's IP address in the subnet."""
 
     def __init__(self, name: str, args: SwarmNodeArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -520,22 +548,23 @@ class NetworkArgs(TypedDict):
     name: pulumi.Input[str]
     """The network's name. A change replaces the resource."""
     spec: pulumi.Input[Mapping[str, Any]]
-    """Engine API NetworkCreate without Name. A change replaces the resource."""
+    """The network's configuration, as the body of a Docker Engine API NetworkCreate request without `Name`. A change
+    replaces the resource."""
     external: NotRequired[pulumi.Input[bool | None]]
-    """Whether a network of this name is used as it is, whoever has created it."""
+    """Whether to adopt an existing network with this name unchanged, regardless of who created it."""
 
 
 class Network(base.Resource):
-    """A network of the swarm."""
+    """A swarm-scoped Docker network."""
 
     token = "swarm:index:Network"
 
     network_id: pulumi.Output[str]
     """The network's id."""
     object_name: pulumi.Output[str]
-    """The name on the swarm: with a hash where the plain one was taken."""
+    """The network's name in the swarm. It ends with a hash if `name` was already in use."""
     replaced: pulumi.Output[Sequence[Any]]
-    """The ids of the networks that it replaces, until Pulumi deletes them."""
+    """The ids of the old networks that this network replaces, which Pulumi deletes later."""
 
     def __init__(self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -545,17 +574,19 @@ class ConfigArgs(TypedDict):
     """Arguments of `Config`."""
 
     name: pulumi.Input[str]
-    """The name without the hash of the content. A change replaces the resource."""
+    """The base name, to which a hash of the content is appended. A change replaces the resource."""
     data: pulumi.Input[str]
-    """The content in base64. Any file may hold a password. Always a secret. A change replaces the resource."""
+    """The base64-encoded content. It is treated as sensitive, because any file may contain a password. Always a secret.
+    A change replaces the resource."""
     labels: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """The labels; default none."""
+    """The object's Docker labels, if any."""
     templating: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """Engine API Driver that expands templates in the content; default none. A change replaces the resource."""
+    """The driver that expands templates in the content, as a Docker Engine API Driver object. By default, templates are
+    not expanded. A change replaces the resource."""
 
 
 class Config(base.Resource):
-    """A config of the swarm. Its name has a hash of the content and is known in previews."""
+    """A Docker swarm config. Its name includes a hash of the content, and is known during a preview."""
 
     token = "swarm:index:Config"
     secret_inputs = ["data"]
@@ -563,7 +594,8 @@ class Config(base.Resource):
     config_id: pulumi.Output[str]
     """The config's id."""
     object_name: pulumi.Output[str]
-    """The name on the swarm, with the hash of the content."""
+    """The object's name in the swarm. It includes a hash of the content, unless an existing object was adopted under
+    the base name."""
 
     def __init__(self, name: str, args: ConfigArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -573,20 +605,23 @@ class SecretArgs(TypedDict):
     """Arguments of `Secret`."""
 
     name: pulumi.Input[str]
-    """The name without the hash of the content. A change replaces the resource."""
+    """The base name, to which a hash of the content is appended. A change replaces the resource."""
     data: NotRequired[pulumi.Input[str | None]]
-    """The content in base64; empty if a driver holds it. Default empty. Always a secret. A change replaces the
-    resource."""
+    """The base64-encoded content, or empty if `driver` provides the content. Default empty. Always a secret. A change
+    replaces the resource."""
     labels: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """The labels; default none."""
+    """The object's Docker labels, if any."""
     templating: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """Engine API Driver that expands templates in the content; default none. A change replaces the resource."""
+    """The driver that expands templates in the content, as a Docker Engine API Driver object. By default, templates are
+    not expanded. A change replaces the resource."""
     driver: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """Engine API Driver that holds the content; default the swarm itself. A change replaces the resource."""
+    """The secret driver that provides the content, as a Docker Engine API Driver object. By default, the swarm stores
+    the content. A change replaces the resource."""
 
 
 class Secret(base.Resource):
-    """A secret of the swarm. Its name has a hash of the content, is known in previews and is not secret."""
+    """A Docker swarm secret. Its name includes a hash of the content. The name is known during a preview, and is not
+    secret."""
 
     token = "swarm:index:Secret"
     secret_inputs = ["data"]
@@ -594,7 +629,8 @@ class Secret(base.Resource):
     secret_id: pulumi.Output[str]
     """The secret's id."""
     object_name: pulumi.Output[str]
-    """The name on the swarm, with the hash of the content."""
+    """The object's name in the swarm. It includes a hash of the content, unless an existing object was adopted under
+    the base name."""
 
     def __init__(self, name: str, args: SecretArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
@@ -606,22 +642,27 @@ class ServiceArgs(TypedDict):
     name: pulumi.Input[str]
     """The service's name. A change replaces the resource."""
     spec: pulumi.Input[Mapping[str, Any]]
-    """Engine API ServiceSpec without Name; only another kind of mode replaces the service."""
+    """The service's configuration, as a Docker Engine API ServiceSpec without `Name`. Changes are applied in place,
+    except that switching the mode, such as from replicated to global, replaces the service."""
     registry_auth: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
-    """username, password and serveraddress of the registry; default none. No task restarts for it, but what runs once
-    on every host does so again. Always a secret."""
+    """Optional registry credentials: `username`, `password` and `serveraddress`. New credentials alone do not restart
+    tasks, with two exceptions: tasks that moved from a drained node restart, and a one-off job that runs on every host
+    runs again. Always a secret."""
     disk_id: NotRequired[pulumi.Input[str | None]]
-    """The disk with its volumes, which gets a snapshot before the tasks restart."""
+    """The Azure resource id of the data disk that stores the service's volumes. The provider takes a snapshot of the
+    disk, at most once per run, before an update restarts the tasks."""
     shared_with: NotRequired[pulumi.Input[Sequence[Any] | None]]
-    """The other services of its application that are meant to use its data on hosts. With it, any other one stops
-    before this one gets that data."""
+    """The other services in the same application that intentionally share this service's host-local volumes or bind
+    mounts. If set, the application's unlisted services that write to this data are stopped before this service first
+    writes to it."""
     timeout_seconds: NotRequired[pulumi.Input[int | None]]
-    """How long the tasks may stand still, beyond what the spec explains. `custom_timeouts` limit the whole wait for
-    them instead. Default 600."""
+    """How many seconds the tasks may make no progress, in addition to the delays that the spec configures. If set, the
+    `custom_timeouts` resource option limits the total wait instead. Default 600."""
 
 
 class Service(base.Resource):
-    """A service on the swarm; it is complete when every task runs the wanted spec."""
+    """A Docker swarm service. Creating or updating it waits until the service has converged, which means that every
+    task runs the desired spec."""
 
     token = "swarm:index:Service"
     secret_inputs = ["registry_auth"]
@@ -629,8 +670,8 @@ class Service(base.Resource):
     service_id: pulumi.Output[str]
     """The service's id."""
     image: pulumi.Output[str]
-    """The image in the swarm's spec, with the resolved digest of a tag. An older state gets it with the next update or
-    refresh."""
+    """The image in the live service's spec, including the digest if its tag was resolved. If an older state is missing
+    this output, the next update or refresh adds it."""
 
     def __init__(self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
