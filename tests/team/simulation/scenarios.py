@@ -99,7 +99,7 @@ def _make_task(pick, number):
     code = pick.choice(_CODE)
     faulty, fault = pick.choice(_FAULTS)
     setting = f"{stack} {pick.choice(['level', 'colleague'])}"
-    named = pick.choice([""] * 16 + ["db", "db", "migrate", "web"])
+    named = pick.choice([""] * 16 + ["db", "db", "migrate", "migrate"])
     rollback = command("rollback", named, pick.choice([None] * 6 + [0, 1, 2, 3]))
     release = [
         change("edit", code),
