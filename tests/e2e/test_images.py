@@ -139,6 +139,7 @@ def test_each_service_is_pulled_with_the_account_of_its_registry(pulling):
     assert images == {f"{server}/team/sleeper:1" for server in ACCOUNTS}
     state = pulling.pulumi("stack", "export")
     settings = (pulling.folder / "Pulumi.dev.yaml").read_text()
+    settings += (pulling.state / "private/Pulumi.dev.yaml").read_text()
     for account in ACCOUNTS.values():
         assert account.partition(":")[2] not in preview + output + state + settings
     assert "warning" not in output

@@ -217,7 +217,7 @@ def test_the_password_changes_as_the_manual_says(serving):
 
     for line in manual.list_commands(SECTION):
         _, *words = shlex.split(line, comments=True)
-        serving.run(*words, typed=PASSWORDS["app_b"])
+        serving.run(*words, typed=PASSWORDS["app_b"] if "asks" in line else "")
 
     roles = "SELECT rolname FROM pg_roles WHERE rolcanlogin AND NOT rolsuper"
     assert serving.run("run", "login", "--", "psql", "-Atc", roles) == "app_b\n"
@@ -226,7 +226,7 @@ def test_the_password_changes_as_the_manual_says(serving):
     ]
 
 
-def test_a_checkout_with_the_old_password_takes_back_only_the_release(serving):
+def test_an_old_checkout_rolls_back_only_the_release(serving):
     old = serving.user.run("git", "rev-parse", "HEAD").strip()
     serving.release("v8")
     serving.release("v9")
@@ -319,10 +319,11 @@ def test_branches_leave_nothing(serving):
     assert serving.read("branch", "list") == []
 
 
-def test_the_month_ends_with_ten_releases_and_nothing_to_mend(serving):
+def test_the_month_ends_with_all_releases_and_nothing_to_fix(serving):
     serving.run("restart", "login")
     serving.run("refresh")
 
-    assert len(serving.read("releases")) == 10
+    # Ten versions of the code, and the new password.
+    assert len(serving.read("releases")) == 11
     serving.run("pulumi", "preview", "--expect-no-changes")
     serving.run("doctor")
