@@ -451,8 +451,8 @@ class Mocks(mocks.Mocks):
         """Answer a function call."""
         if args.token in self._answers:
             return dict(self._answers[args.token]), []
-        if args.token == "swarm:index:isImageMissing":
-            return {"missing": False}, []
+        if args.token == "swarm:index:inspectImage":
+            return {"digest": "", "missing": False}, []
         if args.token == "azure-native:authorization:getClientConfig":
             keys = ("tenantId", "subscriptionId", "clientId", "objectId")
             return dict.fromkeys(keys, catalogue.SUBSCRIPTION), []

@@ -83,6 +83,8 @@ class StackSpec:
         default_factory=list, compare=False
     )
     """The file, service and name of each entry that env files have supplied."""
+    files: list[pathlib.Path] = dataclasses.field(default_factory=list, compare=False)
+    """The compose files that were read."""
 
     def list_too_new(self, engine: int) -> list[versions.Need]:
         """List the keys that need a newer engine than `engine`, a major version."""
@@ -147,6 +149,7 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
         outputs=project.outputs,
         name=project.stack,
         env_entries=project.list_env_entries(),
+        files=[document.file for document in project.files],
     )
     for error in list_invalid_names(project):
         raise error

@@ -52,7 +52,11 @@ class Version:
 
     image: str
     source: str = ""
-    """The origin of the image: a build's content hash, a promoted digest, or a tag."""
+    """The origin of the image: a build's content hash, a promoted digest, or a tag.
+
+    If the build context has files that are not source code, the hash of the source code
+    alone follows after a space.
+    """
     hashes: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The hash of every part."""
     values: Parts = dataclasses.field(default_factory=dict, repr=False)
@@ -70,7 +74,12 @@ class Version:
         """True if a source is that of this image, or names the image by its digest."""
         digest = self.image.partition("@")[2]
         tag = self.source.partition("@")[0]
-        return source in (self.source, tag, digest, f"{tag}@{digest}")
+        known = {*self.source.split(), tag, digest, f"{tag}@{digest}"}
+        return not known.isdisjoint(source.split())
+
+    def has_content(self, source: str) -> bool:
+        """Like `has_source`, but every file of a build context must be the same."""
+        return self.source.partition(" ")[0] == source.partition(" ")[0]
 
     def list_changes(self, other: "Version") -> list[str]:
         """List the parts that differ, if both versions have recorded their parts."""

@@ -3,7 +3,8 @@
 import hashlib
 import os
 import pathlib
-from collections.abc import Iterator, Sequence
+import subprocess
+from collections.abc import Collection, Iterator, Sequence
 
 from azure_swarm.components import inputs
 from azure_swarm.compose import dockerignore, errors, local_folders
@@ -21,16 +22,16 @@ def hash_context(
     context: pathlib.Path,
     extra: Sequence[str] = (),
     dockerfile: pathlib.Path | None = None,
+    skipped: Collection[str] = (),
 ) -> str:
-    """Hash a build context's file names, contents and executable bits, together with `extra`."""
-    try:
-        ignored = dockerignore.Ignored(dockerignore.find_file(context, dockerfile))
-    except errors.FileError as error:
-        raise inputs.ComponentError(str(error)) from error
+    """Hash a build context's file names, contents and executable bits, together with `extra`.
 
+    `skipped` lists paths in the context to leave out, as if they did not exist.
+    """
+    ignored = _read_ignored(context, dockerfile)
     digest = hashlib.sha256("\0".join(extra).encode())
     try:
-        for name, entry in _list_entries(context, ignored):
+        for name, entry in _list_entries(context, ignored, skipped):
             digest.update(f"\0{name}\0".encode())
             if entry.is_symlink():
                 digest.update(f"link\0{os.readlink(entry.path)}".encode())
@@ -50,9 +51,48 @@ def hash_context(
     return digest.hexdigest()[:_HASH_DIGITS]
 
 
+def list_untracked(context: pathlib.Path, dockerfile: pathlib.Path) -> list[str]:
+    """List the topmost paths in a build context that git does not track.
+
+    The list is empty if git tracks nothing there, as outside a repository.
+    """
+    tracked = _list_tracked(context)
+    if not tracked:
+        return []
+    entries = _list_entries(context, _read_ignored(context, dockerfile), ())
+    untracked = {name for name, _ in entries if name not in tracked}
+    return sorted(name for name in untracked if os.path.dirname(name) not in untracked)
+
+
+def _list_tracked(folder: pathlib.Path) -> set[str]:
+    """List the files that git tracks in a folder, and their parent folders."""
+    command = ["git", "ls-files", "-z", "--recurse-submodules"]
+    try:
+        output = subprocess.check_output(command, cwd=folder, stderr=subprocess.DEVNULL)
+    except (OSError, subprocess.CalledProcessError):
+        return set()
+    tracked: set[str] = set()
+    for path in os.fsdecode(output).split("\0"):
+        while path and path not in tracked:
+            tracked.add(path)
+            path = os.path.dirname(path)
+    return tracked
+
+
+def _read_ignored(
+    context: pathlib.Path,
+    dockerfile: pathlib.Path | None,
+) -> dockerignore.Ignored:
+    try:
+        return dockerignore.Ignored(dockerignore.find_file(context, dockerfile))
+    except errors.FileError as error:
+        raise inputs.ComponentError(str(error)) from error
+
+
 def _list_entries(
     folder: str | pathlib.Path,
     ignored: dockerignore.Ignored,
+    skipped: Collection[str],
     prefix: str = "",
 ) -> Iterator[tuple[str, Entry]]:
     """List a folder recursively, skipping ignored files and editor, OS or tool leftovers."""
@@ -60,9 +100,11 @@ def _list_entries(
         name = f"{prefix}{entry.name}"
         if entry.name == FILES or local_folders.is_leftover(entry.name):
             continue
+        if name in skipped:
+            continue
         if name not in ignored:
             yield name, entry
         elif not ignored.may_keep_some_of(name):
             continue
         if entry.is_dir(follow_symlinks=False):
-            yield from _list_entries(entry.path, ignored, f"{name}/")
+            yield from _list_entries(entry.path, ignored, skipped, f"{name}/")

@@ -3,7 +3,7 @@
 import hashlib
 import os
 import pathlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_checkable
 
 import pulumi
@@ -183,9 +183,13 @@ class ContainerImage(pulumi.ComponentResource):
         self.register_outputs(facts)
 
 
-def hash_content(name: str, args: ContainerImageArgs) -> str:
-    """Return the `content_hash` of an image without declaring it."""
-    return _hash_content(args, *_prepare_build(name, args))
+def hash_content(
+    name: str,
+    args: ContainerImageArgs,
+    skipped: Collection[str] = (),
+) -> str:
+    """Return the `content_hash` that an image would have without the `skipped` paths."""
+    return _hash_content(args, *_prepare_build(name, args), skipped)
 
 
 def find_pushed_digest(name: str, content_hash: str) -> str:
@@ -240,6 +244,7 @@ def _hash_content(
     args: ContainerImageArgs,
     dockerfile: pathlib.Path,
     options: Mapping[str, Any],
+    skipped: Collection[str] = (),
 ) -> str:
     """Return a hash of an image's build inputs: contexts, Dockerfile, arguments and options.
 
@@ -256,7 +261,8 @@ def _hash_content(
         folder = pathlib.Path(place)
         if folder.is_dir():
             extra.append(build_context.hash_context(folder))
-    return build_context.hash_context(pathlib.Path(args["context"]), extra, dockerfile)
+    context = pathlib.Path(args["context"])
+    return build_context.hash_context(context, extra, dockerfile, skipped)
 
 
 def make_login(

@@ -475,6 +475,9 @@ class ComposeStack(pulumi.ComponentResource):
         )
         wanted = self._images.declare(service)
         held, hold = self._apply_hold(written, wanted.source, secret_parts)
+        if held is not written:
+            # Restored commands and configs are declared before any tag is resolved.
+            wanted = dataclasses.replace(wanted, follows_tag=False)
         spec = engine_names.replace_references(held, self.ids, self.object_names)
         container = spec["TaskTemplate"]["ContainerSpec"]
         view = Service(spec)
@@ -499,7 +502,9 @@ class ComposeStack(pulumi.ComponentResource):
             own = container.get("Sysctls", {})
             container["Sysctls"] = {**comparison.KEEPALIVE, **own}
 
-        container["Image"], login = self._images.choose(service, wanted, hold)
+        container["Image"], login, is_held = self._images.choose(service, wanted, hold)
+        if recorded := update.record.holds.get(spec["Name"]):
+            is_held.apply(functools.partial(self._report_hold, spec["Name"], recorded))
         self.images[service] = pulumi.Output.from_input(container["Image"])
         if wanted.is_private and versions.PINNED_DIGEST in view.environment:
             index = container["Env"].index(versions.PINNED_DIGEST)
@@ -510,6 +515,7 @@ class ComposeStack(pulumi.ComponentResource):
             "name": spec["Name"],
             "spec": _without_name(spec),
             "registry_auth": login,
+            "recorded_image": self._images.find_recorded(service),
             "disk_id": self._cluster.disk_id if disk.follows(spec) else None,
             "shared_with": storage.list_sharers(self._args["model"], spec),
         }
@@ -525,7 +531,7 @@ class ComposeStack(pulumi.ComponentResource):
                 image=wanted.image,
                 source=wanted.actual_source,
                 secret_parts=secret_parts,
-                is_held=hold is not None,
+                is_held=is_held,
             )
 
     def _apply_hold(
@@ -545,24 +551,27 @@ class ComposeStack(pulumi.ComponentResource):
         wanted = versions.make_version(spec, update.config_inputs, secret_parts)
         wanted = dataclasses.replace(wanted, source=source)
         if not hold.applies_to(wanted) and not update.keeps_images:
-            pulumi.info(
-                f"The rollback of service '{spec['Name']}' ends, because its source has "
-                "changed.",
-                self,
-            )
             return spec, None
 
-        commands = env_values.make_hints()
-        pulumi.warn(
-            f"Service '{spec['Name']}' stays rolled back to release {hold.release} until "
-            "its source changes. To deploy it anyway, first run "
-            f"'{commands.make('rollback', LIFT=True, SERVICE=spec['Name'])}'.",
-            self,
-        )
         parts = hold.list_parts(wanted)
+        if not parts:
+            return spec, hold
         application = record.get_application(spec["Name"])
         identify = functools.partial(self._restore_config, application)
         return versions.replace_parts(spec, parts, identify), hold
+
+    def _report_hold(self, name: str, hold: record.Hold, is_held: bool) -> None:
+        """Warn that the rollback of a service continues, or that it ends."""
+        if not is_held:
+            reason = "because its source has changed"
+            pulumi.warn(f"The rollback of service '{name}' ends, {reason}.", self)
+            return
+        command = env_values.make_hints().make("rollback", LIFT=True, SERVICE=name)
+        pulumi.warn(
+            f"Service '{name}' stays rolled back to release {hold.release} until its "
+            f"source changes. To deploy it anyway, first run '{command}'.",
+            self,
+        )
 
     def _restore_config(
         self, application: str, content: Mapping[str, Any]

@@ -26,7 +26,7 @@ class DeclaredService:
     source: pulumi.Input[str]
     """The source of that image."""
     secret_parts: Collection[str]
-    is_held: bool
+    is_held: pulumi.Output[bool]
 
 
 @dataclasses.dataclass
@@ -127,7 +127,7 @@ class ReleaseRecord(pulumi.ComponentResource):
             # Programs in other languages declare their applications later.
             stored.declared = []
         elif deployed.keys() == declared.keys():
-            self._add_release(deployed)
+            await self._add_release(deployed)
         else:
             self._note_failure(deployed)
         self.register_outputs(storage.encode(stored, pulumi.Output.secret))
@@ -142,7 +142,7 @@ class ReleaseRecord(pulumi.ComponentResource):
             stored.platform = self._platform
             stored.unreleased |= deployed
 
-    def _add_release(self, deployed: record.Services) -> None:
+    async def _add_release(self, deployed: record.Services) -> None:
         stored = self._update.record
         undeclared = stored.services.keys() - {*stored.declared}
         others = {name: stored.services[name] for name in sorted(undeclared)}
@@ -150,7 +150,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         stored.declared = sorted(deployed)
         stored.platform = self._platform
         for name in deployed:
-            if not self._update.services[name].is_held:
+            if await self._update.services[name].is_held.future() is False:
                 stored.holds.pop(name, None)
         if promotion := self._update.request.promotion:
             stored.promotion = dataclasses.replace(promotion, is_complete=True)

@@ -6,7 +6,7 @@ The choice depends on the previous update (docs/adr/releases.md).
 import dataclasses
 import fnmatch
 from collections.abc import Mapping, Sequence
-from typing import Any, NotRequired, TypedDict
+from typing import Any, NamedTuple, NotRequired, TypedDict
 
 import pulumi
 
@@ -14,7 +14,7 @@ from azure_swarm import compose, failures, hints
 from azure_swarm.components import inputs, last_update
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
-from azure_swarm.components.swarm import swarm_cluster
+from azure_swarm.components.swarm import build_sources, swarm_cluster
 from azure_swarm.engine_api import Service, comparison
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
@@ -48,6 +48,16 @@ class Wanted:
     """Whether an earlier image with the same source may run in its place."""
     pushed_digest: str = ""
     """The digest of an earlier build of this source, if the state still has that build."""
+    follows_tag: bool = False
+    """Whether this update gives the image's tag its current digest."""
+
+
+class Choice(NamedTuple):
+    """The image that a service runs, its pull credentials, and whether a rollback holds."""
+
+    image: pulumi.Input[str]
+    login: pulumi.Input[Any] | None
+    is_held: pulumi.Output[bool]
 
 
 class ServiceImages:
@@ -78,12 +88,34 @@ class ServiceImages:
         if promotion and comparison.is_pinned(image, promotion.pulled.get(spec.name)):
             image = promotion.pulled[spec.name]
         mirror = self._mirror_image(self._make_name(service), image)
+        pulls = self._update.request.pull
         if mirror is None:
-            return Wanted(image, image, image, is_private=False)
-        is_pinned = self._cluster.pins_tags and not self._update.request.pull
-        return Wanted(mirror.reference, image, image, is_reusable=is_pinned)
+            follows = "@" not in image and (pulls or self._cluster.follows_tags)
+            return Wanted(image, image, image, is_private=False, follows_tag=follows)
+        is_pinned = self._cluster.pins_tags and not pulls
+        return Wanted(
+            mirror.reference,
+            image,
+            image,
+            is_reusable=is_pinned,
+            follows_tag=not is_pinned,
+        )
 
-    def choose(
+    def choose(self, service: str, wanted: Wanted, hold: record.Hold | None) -> Choice:
+        """Choose the image of a service. A tag that has moved again ends its rollback."""
+        image, login = self._choose_image(service, wanted, hold)
+        if not hold or not wanted.follows_tag or self._update.keeps_images:
+            return Choice(image, login, pulumi.Output.from_input(hold is not None))
+
+        is_held = self._is_still_rejected(wanted, hold)
+        new_image, new_login = self._choose_image(service, wanted, None)
+        return Choice(
+            _select(is_held, image, new_image),
+            _select(is_held, login, new_login),
+            is_held,
+        )
+
+    def _choose_image(
         self,
         service: str,
         wanted: Wanted,
@@ -97,6 +129,30 @@ class ServiceImages:
             image = kept or wanted.source
             return image, self._find_login(image)
         return self._reuse(service, wanted), self._args["registry"].pull_login
+
+    def find_recorded(self, service: str) -> str | None:
+        """Return the image that a service last ran, if it pulls a tag."""
+        spec = Service(self._model.services[service])
+        for version in self._update.record.list_working(spec.name):
+            if comparison.is_pinned(spec.image, version.image):
+                return version.image
+        return None
+
+    def _is_still_rejected(
+        self, wanted: Wanted, hold: record.Hold
+    ) -> pulumi.Output[bool]:
+        """True unless the tag of a rolled back image is known to have moved to another digest."""
+        rejected = {version.image.partition("@")[2] for version in hold.rejected}
+
+        async def compare(image: str) -> bool:
+            digest = image.partition("@")[2]
+            if not digest:
+                found = await self._inspect(image, self._find_login(image))
+                digest = found.get("digest", "")
+            return not digest or digest in rejected or "" in rejected
+
+        image: pulumi.Output[str] = pulumi.Output.from_input(wanted.image)
+        return image.apply(compare)
 
     def _make_name(self, service: str) -> str:
         return f"{self._name}_{service}"
@@ -140,7 +196,9 @@ class ServiceImages:
         """
         stored = self._update.record
         working = stored.list_working(self._model.services[service]["Name"])
-        released = next((one for one in working if one.source == wanted.source), None)
+        released = next(
+            (one for one in working if one.has_content(wanted.source)), None
+        )
         if not released or not wanted.is_reusable:
             return wanted.image
         if stored.platform not in ("", self._cluster.platform):
@@ -161,13 +219,18 @@ class ServiceImages:
         registry = self._args["registry"]
         if not image.startswith(f"{await registry.server.future()}/"):
             return True
-        login = await pulumi.Output.all(**registry.pull_login).future()
-        answer = await pulumi.runtime.invoke_async(
-            "swarm:index:isImageMissing",
-            {"image": image, "registryAuth": pulumi.Output.secret(login)},
+        found = await self._inspect(image, registry.pull_login)
+        return bool(found.get("missing"))
+
+    async def _inspect(self, image: str, login: pulumi.Input[Any]) -> Mapping[str, Any]:
+        """Let a manager look up an image in its registry."""
+        known = await pulumi.Output.from_input(login).future()
+        found = await pulumi.runtime.invoke_async(
+            "swarm:index:inspectImage",
+            {"image": image, "registryAuth": pulumi.Output.secret(known)},
             pulumi.InvokeOptions(provider=self._cluster.provider),
         )
-        return bool(answer and answer.get("missing"))
+        return found or {}
 
     def _copy(self, service: str) -> Wanted | None:
         """Copy the image that another cluster has built, if the arguments name one."""
@@ -223,12 +286,17 @@ class ServiceImages:
 
         image = container_image.ContainerImage(name, args, self._child)
         self._first_build = self._first_build or image
+        source = build_sources.identify(image, args, self._model.files)
+
+        def find_source(triggers: Any) -> Any:
+            # With `--target`, the pushed image may be that of an earlier update.
+            pushed = (triggers or {}).get("content")
+            return source if pushed == image.content_hash else pushed
+
         return Wanted(
             image.reference,
-            image.content_hash,
-            image.pushed.triggers.apply(
-                lambda triggers: (triggers or {}).get("content")
-            ),
+            source,
+            image.pushed.triggers.apply(find_source),
             is_reusable=True,
             pushed_digest=container_image.find_pushed_digest(name, image.content_hash),
         )
@@ -286,6 +354,12 @@ class ServiceImages:
         return own_server.apply(
             lambda known: pulumi.Output.all(**login) if known == server else None
         )
+
+
+def _select(condition: pulumi.Output[bool], if_true: Any, if_false: Any) -> Any:
+    return condition.apply(
+        lambda is_true: pulumi.Output.from_input(if_true if is_true else if_false)
+    )
 
 
 def _get_written_registry(image: str) -> str:

@@ -240,6 +240,8 @@ class SwarmCluster(pulumi.ComponentResource):
     """The data disk's Azure resource ID."""
     defaults = defaults.Defaults()
     """The default behaviour that `defaults_version` selects."""
+    follows_tags = False
+    """Whether every update gives a pulled image the current digest of its tag."""
     pins_tags = False
     """Whether mirrored images keep their digests when their tags move."""
 
@@ -259,9 +261,9 @@ class SwarmCluster(pulumi.ComponentResource):
         super().__init__("azure-swarm:components:SwarmCluster", name, facts, opts)
         self._args = args
         self.defaults = defaults.Defaults(args.get("defaults_version", defaults.OLDEST))
-        self.pins_tags = (
-            self.defaults.pins_tags and self._choose_resolution() == "changed"
-        )
+        resolution = self._choose_resolution()
+        self.follows_tags = resolution not in ("changed", "never")
+        self.pins_tags = self.defaults.pins_tags and resolution == "changed"
 
         # If deleting one resource deletes all hosts, they need not leave the swarm first.
         owners = {id(host.deleted_with) for host in hosts}

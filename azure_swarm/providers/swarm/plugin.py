@@ -164,7 +164,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
     connections = Connections(source)
     azure = resource_manager.ResourceManager()
     precaution = snapshots.Precaution(azure)
-    is_image_missing = functools.partial(images.Images().is_missing, source)
+    inspect_image = functools.partial(images.Images().look_up, source)
     return provider.Plugin(
         name="swarm",
         version=azure_swarm.__version__,
@@ -194,7 +194,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
         configure=connections.configure,
         complete=keep_addresses,
         remember=connections.remember,
-        invoke={"swarm:index:isImageMissing": is_image_missing},
+        invoke={"swarm:index:inspectImage": inspect_image},
         close=connections.close,
         adopts=True,
     )

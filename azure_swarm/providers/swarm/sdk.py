@@ -648,6 +648,9 @@ class ServiceArgs(TypedDict):
     """Optional registry credentials: `username`, `password` and `serveraddress`. New credentials alone do not restart
     tasks, with two exceptions: tasks that moved from a drained node restart, and a one-off job that runs on every host
     runs again. Always a secret."""
+    recorded_image: NotRequired[pulumi.Input[str | None]]
+    """The tag and digest that the service last ran. If `resolveImage` is `changed`, a recreated service gets this
+    digest instead of the tag's current digest."""
     disk_id: NotRequired[pulumi.Input[str | None]]
     """The Azure resource id of the data disk that stores the service's volumes. The provider takes a snapshot of the
     disk, at most once per run, before an update restarts the tasks."""

@@ -69,6 +69,8 @@ class Oracle:
         self._before_newest = []
         self._has_failed = False
         self._is_rolled_back = False
+        # By service, the image that the first of its current rollbacks has replaced.
+        self._rejected = {}
 
     def check_unchanged(self, swarm):
         require(
@@ -163,6 +165,8 @@ class Oracle:
             self._fallbacks += reached
 
         for service, parts in changes.items():
+            if not any(memory.holds for memory in self._memories[service]):
+                self._rejected[service] = before[service].image.version
             self._memories[service] = [
                 dataclasses.replace(memory, holds=(*memory.holds, parts))
                 for memory in self._memories[service]
@@ -221,6 +225,10 @@ class Oracle:
             remaining = _list_remaining_holds(memory, wanted)
             if memory.is_copied and not is_copied:
                 # The end of a promotion may count as a change of the source.
+                remaining.append(())
+            is_pulled = request.option == "--pull" and source.version != image.version
+            if is_pulled and image.version != self._rejected.get(service):
+                # So may a tag that has moved since the rollback.
                 remaining.append(())
             for holds in remaining:
                 held = _copy_parts(version, running, set().union(*holds))

@@ -107,23 +107,23 @@ class Images:
         if "@" in image and image != Service(live).image:
             await self._ask_manager(client, image, _get_account(inputs))
 
-    async def is_missing(self, source: SwarmClientSource, arguments: Plain) -> Plain:
-        """Implement the function `isImageMissing`, which takes `image` and `registryAuth`.
+    async def look_up(self, source: SwarmClientSource, arguments: Plain) -> Plain:
+        """Implement the function `inspectImage`, which takes `image` and `registryAuth`.
 
-        `missing` is true only if the registry tells a manager that it has no such image.
+        `digest` is empty if the lookup fails. `missing` is true only if the registry tells
+        a manager that it has no such image.
         """
         image = arguments.get("image")
-        if not isinstance(image, str):
-            return {"missing": False}
-        account = _get_account(arguments)
 
-        async def ask(client: SwarmClient) -> bool:
+        async def ask(client: SwarmClient) -> tuple[str, str] | None:
+            if not isinstance(image, str):
+                return None
             # The response is not cached, since this run may push the image later.
             async with asyncio.timeout(2 * _SECONDS):
-                _, error = await self._inspect(client, image, account)
-            return bool(_MISSING.search(error))
+                return await self._inspect(client, image, _get_account(arguments))
 
-        return {"missing": bool(await source.try_read(ask))}
+        digest, error = await source.try_read(ask) or ("", "")
+        return {"digest": digest, "missing": bool(_MISSING.search(error))}
 
     def list_platforms(self, spec: Plain, live: Plain | None) -> Sequence[ApiObject]:
         """List the platforms of a pinned ServiceSpec's image, as far as they are known."""
@@ -145,6 +145,12 @@ class Images:
         """
         image = Service(inputs["spec"]).image
         account = _get_account(inputs)
+        recorded = inputs.get("recordedImage", "")
+        keeps_digests = client.options.resolve_image is ResolveImage.CHANGED
+        if keeps_digests and comparison.is_pinned(image, recorded):
+            # The lookup only finds the platforms, so its failure does not matter.
+            await self._ask_manager(client, recorded, account)
+            return recorded.partition("@")[2], ""
         if comparison.is_pinned(image, old):
             ask = functools.partial(self._tags.find_digest, image, account)
             digest = await _share(self._digests, image, ask)

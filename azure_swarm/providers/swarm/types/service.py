@@ -86,6 +86,11 @@ class Service(kit.ResourceType):
             "again.",
             secret=True,
         ),
+        "recordedImage": kit.Property(
+            "string",
+            "The tag and digest that the service last ran. If `resolveImage` is `changed`, a "
+            "recreated service gets this digest instead of the tag's current digest.",
+        ),
         "diskId": kit.Property(
             "string",
             "The Azure resource id of the data disk that stores the service's volumes. The "
@@ -152,7 +157,7 @@ class Service(kit.ResourceType):
         The service is replaced only if its name or its mode, such as replicated or global,
         changes.
         """
-        apart = {"spec": None, "sharedWith": None}
+        apart = {"spec": None, "sharedWith": None, "recordedImage": None}
         changed = super().diff(state | apart, inputs | apart)
 
         old: Any = state.get("spec")

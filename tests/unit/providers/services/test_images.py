@@ -245,7 +245,7 @@ def _is_missing(provider, image="web@sha256:ff"):
     source = swarm_client.SwarmClientSource()
     if provider:
         source.set(swarm_client.SwarmClient(provider.machines, provider.managers))
-    function = plugin.make_plugin(source).invoke["swarm:index:isImageMissing"]
+    function = plugin.make_plugin(source).invoke["swarm:index:inspectImage"]
     result = virtual_time.run(asyncio.wait_for(function({"image": image}), 11))
     return result["missing"]
 

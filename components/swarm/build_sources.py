@@ -1,0 +1,48 @@
+"""Identifies the source code in a build context, which decides when a rollback ends."""
+
+import os
+import pathlib
+from collections.abc import Sequence
+
+import pulumi
+
+from azure_swarm.components.registry import build_context, container_image
+from azure_swarm.components.swarm import env_values
+
+_SHOWN_PATHS = 3
+
+
+def identify(
+    image: container_image.ContainerImage,
+    args: container_image.ContainerImageArgs,
+    compose_files: Sequence[pathlib.Path],
+) -> str:
+    """Return the `Version.source` of a build, and warn if it depends on this machine.
+
+    Untracked files, compose files and stack files are not source code: they change in
+    deployments that do not fix a bad release.
+    """
+    name = image.pulumi_resource_name
+    context = pathlib.Path(args["context"]).resolve()
+    untracked = build_context.list_untracked(context, context / args["dockerfile"])
+    if untracked and env_values.is_deploying_to_azure():
+        _warn(image, untracked)
+
+    settings = [*compose_files, *pathlib.Path.cwd().glob("Pulumi*.yaml")]
+    paths = {os.path.relpath(file.resolve(), context) for file in settings}
+    skipped = {*untracked, *(path for path in paths if not path.startswith("../"))}
+    if not skipped:
+        return image.content_hash
+    return f"{image.content_hash} {container_image.hash_content(name, args, skipped)}"
+
+
+def _warn(image: pulumi.Resource, untracked: Sequence[str]) -> None:
+    shown = ", ".join(untracked[:_SHOWN_PATHS])
+    if others := untracked[_SHOWN_PATHS:]:
+        shown += f" and {len(others)} more"
+    pulumi.warn(
+        f"The build context of '{image.pulumi_resource_name}' contains files that git does "
+        f"not track: {shown}. Another machine builds a different image, which restarts the "
+        "service. Add the files to git, or exclude them in .dockerignore.",
+        image,
+    )
