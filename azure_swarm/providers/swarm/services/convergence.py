@@ -153,8 +153,7 @@ async def wait_until_complete(
             await waiter.pause(most=course.seconds_until_up or math.inf)
     except (_Failure, waiting.DeadlineReached) as error:
         reason = error if isinstance(error, _Failure) else f"did not converge. {error}"
-        quote = await explanations.explain(client, failed)
-        explanation = explanations.hide_secrets(quote, secrets)
+        explanation = await explanations.explain(client, failed, secrets)
         await room.give_back()
         if failed:
             service, tasks, _ = await read_service(client, service_id)

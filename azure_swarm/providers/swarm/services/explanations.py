@@ -40,11 +40,15 @@ _CONTROLS = re.compile(
 )
 
 
-async def explain(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
+async def explain(
+    client: SwarmClient,
+    tasks: Sequence[ApiObject],
+    secrets: Collection[str] = (),
+) -> str:
     """Return diagnostics for failed tasks: the pull error, health check output and log tail."""
-    pull_error = await quote_pull_error(client, tasks)
-    health_check = await quote_health_check(client, tasks)
-    log = await _quote_log(client, tasks)
+    pull_error = hide_secrets(await quote_pull_error(client, tasks), secrets)
+    health_check = await quote_health_check(client, tasks, secrets)
+    log = await _quote_log(client, tasks, secrets)
     states = {task["Status"]["State"] for task in tasks}
     advice = _RUNS_ONCE if states == {"complete"} else ""
     return pull_error + (health_check or advice) + log
@@ -60,6 +64,8 @@ def hide_secrets(quote: str, secrets: Collection[str]) -> str:
         for part in (secret, *secret.split(",")):
             values.add(part.partition("=")[2])
         values.update(_URL_PASSWORD.findall(secret))
+    # The end of a log may contain only the last lines of a secret, such as a private key.
+    values.update("\n".join(values).splitlines())
 
     for value in sorted(values, key=len, reverse=True):
         if len(value) >= _SHORTEST_SECRET:
@@ -122,7 +128,11 @@ async def _find_host(client: SwarmClient, task: ApiObject) -> str:
     raise kit.ResourceError(f"Task {task['ID']} is on no node of the swarm.")
 
 
-async def quote_health_check(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
+async def quote_health_check(
+    client: SwarmClient,
+    tasks: Sequence[ApiObject],
+    secrets: Collection[str] = (),
+) -> str:
     """Describe why the most recently exited task was unhealthy, or return "" if it was not.
 
     Swarm stops unhealthy containers. If a container then exits with 0, its task reports no error.
@@ -145,7 +155,7 @@ async def quote_health_check(client: SwarmClient, tasks: Sequence[ApiObject]) ->
     # The last checks often have empty or unrelated output, because the application is already
     # stopping. Use the most frequent output.
     failed = [check for check in health["Log"] if check["ExitCode"] != 0]
-    outputs = [check["Output"].strip() for check in failed]
+    outputs = [hide_secrets(check["Output"], secrets).strip() for check in failed]
     reasons = [output for output in outputs if output]
     reason = max(reversed(reasons), key=reasons.count, default="it gave no reason")
     return f" Its health check failed on host '{host}': {reason[:_LONGEST_LINE]}."
@@ -166,7 +176,11 @@ def read_logged_error(line: str) -> str:
     return text.strip().rstrip(".")
 
 
-async def _quote_log(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
+async def _quote_log(
+    client: SwarmClient,
+    tasks: Sequence[ApiObject],
+    secrets: Collection[str] = (),
+) -> str:
     """Quote the end of the log of the latest task that has exited."""
     task = _find_last_exit(tasks)
     if task is None:
@@ -182,7 +196,8 @@ async def _quote_log(client: SwarmClient, tasks: Sequence[ApiObject]) -> str:
         return ""
 
     text = strip_frames(stream).decode(errors="replace")
-    lines = strip_controls(text).splitlines()[-_LOG_LINES:]
+    # A secret that was cut off would no longer be recognized.
+    lines = hide_secrets(strip_controls(text), secrets).splitlines()[-_LOG_LINES:]
     if not lines:
         return ""
     quoted = "".join(f"\n  {line[:_LONGEST_LINE]}" for line in lines)
