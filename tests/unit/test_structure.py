@@ -62,8 +62,8 @@ def test_no_line_is_packed(folder):
 
 
 def read_drawn_folders():
-    """Return the folders in the drawing at the top of ARCHITECTURE.md."""
-    drawing = (ROOT / "ARCHITECTURE.md").read_text().split("```")[1]
+    """Return the folders in the drawing in ARCHITECTURE.md."""
+    drawing = (ROOT / "ARCHITECTURE.md").read_text().split("```text")[1]
     path: list[str] = []
     folders = set()
     for indent, name in re.findall(r"^( +)([\w.]+)/", drawing, re.MULTILINE):
@@ -83,6 +83,7 @@ def test_the_drawing_shows_the_folders_of_the_repository():
     # If the drawing shows one folder inside another, it must show all folders there.
     opened = {folder.rpartition("/")[0] for folder in drawn}
 
+    assert "azure_swarm/releases" in drawn
     assert drawn == {
         folder for folder in folders if folder.rpartition("/")[0] in opened
     }
