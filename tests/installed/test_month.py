@@ -217,7 +217,8 @@ def test_the_password_changes_as_the_manual_says(serving):
 
     for line in manual.list_commands(SECTION):
         _, *words = shlex.split(line, comments=True)
-        serving.run(*words, typed=PASSWORDS["app_b"] if "asks" in line else "")
+        is_prompting = "variables.DB_PASSWORD" in words
+        serving.run(*words, typed=PASSWORDS["app_b"] if is_prompting else "")
 
     roles = "SELECT rolname FROM pg_roles WHERE rolcanlogin AND NOT rolsuper"
     assert serving.run("run", "login", "--", "psql", "-Atc", roles) == "app_b\n"
