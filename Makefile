@@ -79,7 +79,7 @@ $(commands):
 help: ## Show this help
 	@python3 -m tools.make help
 
-setup: ## Install what is missing on this machine, and do nothing else
+setup: ## Install missing prerequisites on this machine, without deploying
 	@$(setup_$(CLOUD))
 
 completion: ## Print a file for bash that completes targets, STACK, HOST and SERVICE: eval "$(make completion)"

@@ -27,9 +27,9 @@ class Subject(enum.StrEnum):
 
     START = "Start"
     DEPLOY = "Deploy"
-    LOOK = "Look"
-    ENTER = "Go inside"
-    DATA = "Keep data"
+    LOOK = "Inspect"
+    ENTER = "Connect"
+    DATA = "Backups"
     MAINTAIN = "Maintain"
     PLAN = "Plan, without deploying"
     TOOLS = "Use other tools"
