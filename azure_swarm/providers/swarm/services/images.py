@@ -115,9 +115,9 @@ class Images:
         """
         image = arguments.get("image")
 
-        async def ask(client: SwarmClient) -> tuple[str, str] | None:
+        async def ask(client: SwarmClient) -> tuple[str, str]:
             if not isinstance(image, str):
-                return None
+                return "", ""
             # The response is not cached, since this run may push the image later.
             async with asyncio.timeout(2 * _SECONDS):
                 return await self._inspect(client, image, _get_account(arguments))
