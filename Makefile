@@ -102,7 +102,7 @@ check: unit ## Run the linter, the formatter, the type checker and the unit test
 
 unit: ## Run the unit tests
 	@tools/setup/run venv
-	@env -u MAKEFLAGS $(python) -m pytest -q -n auto --dist worksteal $(wildcard tests/unit examples/*/test_*.py)
+	@env -u MAKEFLAGS $(python) -m pytest -q -m '$(or $(marked),not long)' -n auto --dist worksteal $(wildcard tests/unit examples/*/test_*.py)
 
 test: setup ## Run `check` and `smoke` on your machine (6 to 11 minutes)
 	@$(MAKE) --no-print-directory -j 2 check test-smoke
@@ -116,6 +116,7 @@ test-ci: test ## Run `test` and the other test suites, without the long proofs (
 test-long: setup ## Run the tests with the mark `long` (over an hour)
 	@azure_swarm/sandbox/images/build blobs
 	@tools/setup/judge registry >/dev/null
+	@$(MAKE) --no-print-directory unit marked=long
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked=long
 	@$(MAKE) --no-print-directory test-kernel
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests import load, waiting
+from tests import load, variations, waiting
 from tests.apps import shop_containers
 
 pytestmark = pytest.mark.skipif(
@@ -42,7 +42,7 @@ def _answers(port):
     ]
 
 
-@pytest.mark.parametrize("service", ["web", "api"])
+@pytest.mark.parametrize("service", variations.sample(["web", "api"], every=2))
 def test_the_only_task_is_replaced(containers, edge, service):
     with load.Load(edge) as running:
         containers.start(service, f"{service}-1")
@@ -54,6 +54,7 @@ def test_the_only_task_is_replaced(containers, edge, service):
     assert status == 0
 
 
+@pytest.mark.long
 def test_the_store_is_replaced_and_keeps_its_data(containers, edge):
     with load.Load(edge) as running:
         status = containers.stop("store", f"{containers.name}-store-0")
@@ -76,6 +77,7 @@ def test_the_store_is_replaced_and_keeps_its_data(containers, edge):
     )
 
 
+@pytest.mark.long
 def test_a_killed_task_costs_no_request(containers, edge):
     task = containers.start("web", "web-2")
     with load.Load(edge) as running:

@@ -216,6 +216,7 @@ def test_a_restart_loses_no_request_and_is_no_change(dev):
     assert dev.changes() == {}
 
 
+@pytest.mark.long
 def test_plain_pulumi_works_in_the_shell_of_the_sandbox(user):
     output = user.run(
         SHELL,
@@ -259,6 +260,7 @@ def test_no_file_has_a_plain_secret(dev):
         assert [path for path, text in texts.items() if secret in text] == []
 
 
+@pytest.mark.long
 def test_an_edit_is_previewed_and_a_restart_of_sshd_during_its_up_does_no_harm(dev):
     dev.edit(
         "examples/shop/compose.yaml",
@@ -280,6 +282,7 @@ def test_an_edit_is_previewed_and_a_restart_of_sshd_during_its_up_does_no_harm(d
     assert code == 0, output
 
 
+@pytest.mark.long
 def test_data_follows_another_storage_host(dev):
     orders = dev.count_orders("PUT", "orders/customer/first-order")
     dev.configure(storageHost="worker-0")
@@ -295,6 +298,7 @@ def test_data_follows_another_storage_host(dev):
     dev.up("--expect-no-changes")
 
 
+@pytest.mark.long
 def test_a_wrong_setting_is_refused_in_one_sentence_and_changes_nothing(dev):
     dev.configure(workerSize="huge")
 

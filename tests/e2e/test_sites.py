@@ -124,6 +124,7 @@ def test_only_a_proxy_gets_the_private_keys(env):
     assert refused.value.stdout == ""
 
 
+@pytest.mark.long
 def test_the_two_services_break_no_rule_of_the_audit(env):
     output = env.make("audit", "JSON=1", check=False)
     rules = json.JSONDecoder().raw_decode(output[output.index("{") :])[0]["rules"]

@@ -177,6 +177,7 @@ def test_plain_pulumi_finds_nothing_to_change_after_a_commit(user, url):
     assert user.list_changes() == []
 
 
+@pytest.mark.long
 def test_a_secret_of_another_sandbox_stays_there(user, report, tmp_path):
     settings = user.repository / "deploy/Pulumi.test.yaml"
     before = settings.read_bytes()
@@ -226,6 +227,7 @@ def test_down_leaves_only_the_backups_and_sweep_nothing(user, url):
     assert user.sandbox.leftovers() == []
 
 
+@pytest.mark.long
 def test_the_guide_for_azure_works_word_for_word(user, report, tmp_path):
     operator = guide.make_operator(user, tmp_path, PULUMI_SKIP_CONFIRMATIONS="true")
     # The guide sets the first network. The sandbox's operator is in the second.

@@ -85,7 +85,12 @@ def test_the_page_shows_the_program_in_yaml_which_has_ten_lines():
 
 
 @pytest.mark.parametrize(
-    "language", ["yaml", "typescript", pytest.param("go", marks=pytest.mark.long)]
+    "language",
+    [
+        "yaml",
+        pytest.param("typescript", marks=pytest.mark.long),
+        pytest.param("go", marks=pytest.mark.long),
+    ],
 )
 def test_an_example_serves_its_page(project, language):
     _lay_out(project, language)

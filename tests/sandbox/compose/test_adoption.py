@@ -145,6 +145,7 @@ def test_an_adopted_stack_does_not_change_in_the_next_run(stack, file):
     assert stack.operations == []
 
 
+@pytest.mark.long
 def test_adoption_reports_and_updates_only_services_that_differ(stack, file):
     _deploy(stack.engine, file, 3)
     before = _map_running_tasks(stack.engine)
@@ -184,6 +185,7 @@ def test_a_changed_config_updates_the_services_that_mount_it(stack, file, adopte
 
 
 @pytest.mark.parametrize("changed", ["motd", "password"])
+@pytest.mark.long
 def test_adoption_replaces_an_object_with_other_content(stack, file, changed):
     _deploy(stack.engine, file, 3)
     before = _map_running_tasks(stack.engine)
@@ -224,6 +226,7 @@ def test_changed_network_options_update_services_in_place(stack, file):
     assert network.startswith("shop_back-")
 
 
+@pytest.mark.long
 def test_an_adopted_network_with_other_options_is_replaced(stack, file):
     _deploy(stack.engine, file, 3)
     _write(file.parent, _FILE.replace("attachable: true", "internal: true"))
@@ -294,6 +297,7 @@ def test_external_objects_are_found_by_name(stack, tmp_path):
     assert stack.operations == []
 
 
+@pytest.mark.long
 def test_the_host_network_can_be_joined(stack, tmp_path):
     text = (
         'services: {web: {image: "box:1", stop_grace_period: 1s, networks: [hosts]}}\n'

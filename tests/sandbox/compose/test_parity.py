@@ -14,7 +14,7 @@ import pytest
 from azure_swarm import compose
 from azure_swarm.compose import versions
 from azure_swarm.engine_api import comparison
-from tests import engines, waiting
+from tests import engines, variations, waiting
 from tests.sandbox.compose import real_engine
 from tests.unit.compose import case_files
 
@@ -45,7 +45,9 @@ def engine():
         yield running
 
 
-@pytest.mark.parametrize("case", _CASES, ids=lambda case: case.name)
+@pytest.mark.parametrize(
+    "case", variations.sample(_CASES, every=4), ids=lambda case: case.name
+)
 def test_our_specs_make_the_same_objects(engine, case):
     if _is_refused(case.load()):
         pytest.skip("this engine cannot run it")

@@ -14,6 +14,7 @@ import sys
 
 import pytest
 
+from tests import variations
 from tests.unit.setup import test_make
 from tests.upgrade import releases
 
@@ -124,7 +125,9 @@ def test_a_shell_opens(mac):
 
 
 @pytest.mark.parametrize(
-    "words", [["status"], ["doctor"], ["logs", "SERVICE=web"]], ids=" ".join
+    "words",
+    variations.sample([["status"], ["doctor"], ["logs", "SERVICE=web"]], every=3),
+    ids=" ".join,
 )
 def test_a_command_that_asks_the_hosts_says_that_none_answers(words, mac):
     done = mac.make(*words)

@@ -10,6 +10,7 @@ from azure_swarm.components import inputs, last_update
 from azure_swarm.components.swarm import env_values, missing_files
 from azure_swarm.compose import env_sources
 from azure_swarm.engine_api import Service
+from tests import variations
 from tests.unit.stacks import environments
 
 _STACK = "azure-swarm:components:ComposeStack"
@@ -193,7 +194,9 @@ _LOSSES = {
 }
 
 
-@pytest.mark.parametrize(("web", "file"), _LOSSES.values(), ids=_LOSSES)
+@pytest.mark.parametrize(
+    ("web", "file"), variations.sample(_LOSSES.values(), every=4), ids=_LOSSES
+)
 def test_a_missing_file_is_refused_and_an_empty_one_is_not(
     app, deploy_first, web, file
 ):
