@@ -157,7 +157,7 @@ class AccessOptions(inputs.Options):
 
     @property
     def kind(self) -> AccessKind:
-        """The kind of access; a proxy command implies private."""
+        """How operators reach the hosts: jump, bastion or, also with a proxy command, private."""
         return AccessKind.PRIVATE if self.proxy_command else AccessKind(self.access)
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:

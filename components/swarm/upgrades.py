@@ -22,7 +22,7 @@ def explain(
     project: compose.Project,
     model: compose.StackSpec,
 ) -> Iterator[compose.Notice]:
-    """List warnings about services that change because an upgrade reinterprets their files.
+    """Warn of services that change because a newer azure-swarm reads compose files differently.
 
     After a service has been deployed with the new behaviour, a similar change is attributed
     to the user and causes no warning.

@@ -151,7 +151,7 @@ class Rollback:
         entry: release_state.Entry,
         step: rollback_plans.Step,
     ) -> None:
-        """Change only the restored parts of the live service, whatever the state says."""
+        """Restore a live service's image, commands, variables and configs, and keep the rest."""
         context = _make_context(entry)
         try:
             found = await provider.read(

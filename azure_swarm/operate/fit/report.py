@@ -93,7 +93,7 @@ def _describe_offer(offer: workers.Offer | None) -> dict[str, Any] | None:
 
 
 def _list_service_notes(search: workers.Search) -> Iterator[str]:
-    """Yield notes on how services were estimated, and on services that depend on specific hosts."""
+    """Yield notes on how CPU and memory needs were estimated, and on services tied to hosts."""
     kinds = collections.defaultdict(list)
     for need in search.needs:
         if need.use is None:

@@ -34,7 +34,7 @@ def find_outputs(export: Any) -> Mapping[str, Any]:
 
 
 def read_record(export: Any) -> record.Record:
-    """Return the stored record, or an empty one. Raise a `ToolError`."""
+    """Return the release record, which may be empty. An unknown format raises a `ToolError`."""
     return storage.decode(state.reveal(find_outputs(export)))
 
 

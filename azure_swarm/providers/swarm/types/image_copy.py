@@ -103,7 +103,7 @@ class ImageCopy(kit.ResourceType):
         if digest not in ("", previous.digest, previous.source_digest):
             return {"source": kit.Change(kit.ChangeKind.UPDATE)}
 
-        if _has_same_hosts(previous, inputs):
+        if _covers_platforms(previous, inputs):
             return {}
         # If planning fails, report a change. The update then shows the error.
         with contextlib.suppress(kit.ResourceError):
@@ -131,7 +131,7 @@ class ImageCopy(kit.ResourceType):
         plan = await self._try_plan(inputs, digest, previous)
         outputs = _predict(context, inputs, digest, plan)
         if digest == previous.source_digest:
-            if plan is None and _has_same_hosts(previous, inputs):
+            if plan is None and _covers_platforms(previous, inputs):
                 outputs["digest"] = previous.digest
         elif outputs["digest"] == previous.digest:
             context.info(
@@ -275,7 +275,7 @@ def _get_previous(state: Plain, old_inputs: Plain) -> image_copier.Previous:
     return image_copier.Previous(state["digest"], source_digest, platforms)
 
 
-def _has_same_hosts(previous: image_copier.Previous, inputs: Plain) -> bool:
+def _covers_platforms(previous: image_copier.Previous, inputs: Plain) -> bool:
     """True if the previous image copy is known to cover the desired platforms."""
     # An image is copied whole if no platforms are given, or if it is specified by digest.
     if not previous.platforms or _find_digest(inputs["source"]):
