@@ -132,6 +132,10 @@ class Oracle:
         """`number` is None for the previous release; `named` is the value of --service."""
         before = self._swarm.versions
         targets = [self.releases[number]] if number else self._list_fallbacks()
+        undoes_failed_job = named == _JOB and _JOB in self._swarm.unsettled
+        if undoes_failed_job and not number:
+            # The job's version is that of its last successful run, so it hides the failure.
+            targets = [self.good]
         if code and self._has_failed and not number:
             # It may refuse to go further back than the release that serves again.
             targets = [*targets, self.good]
