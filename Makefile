@@ -104,7 +104,7 @@ unit: ## Run the unit tests
 	@tools/setup/run venv
 	@env -u MAKEFLAGS $(python) -m pytest -q -m '$(or $(marked),not long)' -n auto --dist worksteal $(wildcard tests/unit examples/*/test_*.py)
 
-test: setup ## Run `check` and `smoke` on your machine (6 to 11 minutes)
+test: setup ## Run `check` and `smoke` on your machine
 	@$(MAKE) --no-print-directory -j 2 check test-smoke
 
 test-smoke:

@@ -134,6 +134,7 @@ def test_the_two_services_break_no_rule_of_the_audit(env):
     assert "sites_" not in str(findings)
 
 
+@pytest.mark.long
 def test_nothing_is_left_to_change(env):
     env.make("refresh")
 

@@ -1,5 +1,7 @@
 """A vault moves to the API version that outlives February 2027, and nothing is replaced."""
 
+import pytest
+
 from azure_swarm.arm import retirements
 from azure_swarm.operate.stack import state
 from tests.upgrade import project, releases
@@ -9,6 +11,7 @@ def list_vault_steps(result):
     return [step for step in result.steps if ":keyvault:" in step["type"]]
 
 
+@pytest.mark.long
 def test_a_vault_of_a_release_stays_and_goes_on_with_the_new_version(tmp_path):
     recorded = releases.read("f74b921/private")
     program = tmp_path / "program"

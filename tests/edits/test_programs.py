@@ -50,6 +50,7 @@ def test_a_host_stays_if_its_replacement_fails(stack, has_parent):
     assert before <= list_ids(stack)
 
 
+@pytest.mark.long
 def test_a_protected_cluster_is_not_destroyed(stack):
     stack.configure(hasParent=True, protect=True)
     assert stack.project.up().error == ""

@@ -50,6 +50,7 @@ def test_an_update_does_what_its_preview_names(project, seed):
 
 
 @pytest.mark.parametrize("seed", _list_seeds(2))
+@pytest.mark.long
 def test_an_update_after_an_interrupted_one_leaves_nothing_of_it(project, seed):
     pick = random.Random(seed)
 

@@ -229,6 +229,7 @@ def test_a_secret_reaches_the_swarm_and_not_the_state(program):
     assert "Only hosts reach port 81 of web_page" in events
 
 
+@pytest.mark.long
 def test_a_python_program_uses_the_parts_through_their_sdk(program, tmp_path):
     programs.write_sdk("python", tmp_path / "sdk")
     pip = (sys.executable, "-m", "pip", "install", "--no-deps")

@@ -192,6 +192,7 @@ def test_the_pinned_packages_are_within_the_ranges():
         assert importlib.metadata.version(name) in allowed, name
 
 
+@pytest.mark.long
 def test_the_oldest_pulumi_of_the_range_works(tmp_path):
     allowed = read_requirements(_PROJECT["project"]["dependencies"])["pulumi"]
     (oldest,) = [bound.version for bound in allowed if bound.operator == ">="]

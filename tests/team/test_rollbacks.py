@@ -8,6 +8,7 @@ import pytest
 from azure_swarm import operate
 from azure_swarm.operate import stacks
 from azure_swarm.providers.swarm.volumes import snapshots
+from tests import variations
 from tests.team import notes
 from tests.team.lab import WEB
 
@@ -40,7 +41,11 @@ def configure(checkout, mode, password, **variables):
     checkout.must(f"pulumi config set --secret --path variables.PASSWORD {password}")
 
 
-def test_a_rollback_restores_all_but_secrets_and_plain_pulumi_keeps_it(lab):
+@pytest.mark.parametrize(
+    "kind", ["fast_lab", pytest.param("lab", marks=pytest.mark.long)]
+)
+def test_a_rollback_restores_all_but_secrets_and_plain_pulumi_keeps_it(request, kind):
+    lab = request.getfixturevalue(kind)
     ada = lab.start({"web": WEB})
     configure(ada, "good-mode", "first-password")
     ada.release("v1")
@@ -206,7 +211,7 @@ def test_a_lifted_rollback_ends_with_the_next_up(ada):
     assert notes.list_numbers(ada) == ["3 runs", 2, 1]
 
 
-@pytest.mark.parametrize("number", [1, 2])
+@pytest.mark.parametrize("number", variations.sample([1, 2], every=2))
 def test_a_rollback_holds_after_an_earlier_one_was_lifted(ada, number):
     ada.release("v3")
     ada.must("rollback --yes")
@@ -280,7 +285,7 @@ def test_after_a_partly_failed_up_the_last_good_release_returns(pair, defaults):
     assert pair.lab.running() == {"api": "v1", "web": "v2"}
 
 
-@pytest.mark.parametrize("changes", [1, 2, 3])
+@pytest.mark.parametrize("changes", variations.sample([1, 2, 3], every=3))
 def test_a_killed_rollback_is_finished_by_the_next(pair, changes):
     pair.release("v2")
     pair.code("v3", "api")
