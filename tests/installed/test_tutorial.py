@@ -62,7 +62,8 @@ def test_a_change_is_a_release(user, curl):
     *_, releases = guide.follow(user, "docs/tutorial.md#4-release-a-change")
 
     assert user.run("bash", "-c", curl) == "Hello again\n"
-    assert re.search(r"^2 .* runs now$", releases, re.MULTILINE)
+    # Adding the labels for HTTPS was release 2.
+    assert re.search(r"^3 .* runs now$", releases, re.MULTILINE)
     assert "-dirty" not in releases
 
 
