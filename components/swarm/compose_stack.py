@@ -517,6 +517,7 @@ class ComposeStack(pulumi.ComponentResource):
             "registry_auth": login,
             "recorded_image": self._images.find_recorded(service),
             "disk_id": self._cluster.disk_id if disk.follows(spec) else None,
+            "snapshot_disk_id": self._cluster.snapshot_disk_id,
             "shared_with": storage.list_sharers(self._args["model"], spec),
         }
         nodes = self._cluster.list_needed(spec)

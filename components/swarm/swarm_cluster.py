@@ -238,6 +238,8 @@ class SwarmCluster(pulumi.ComponentResource):
     """The attached data disk, or None if volumes are stored on the hosts' local disks."""
     disk_id: pulumi.Output[str] | None = None
     """The data disk's Azure resource ID."""
+    snapshot_disk_id: pulumi.Output[str] | None = None
+    """The data disk's ID if it existed before this update. Services wait for its snapshot."""
     defaults = defaults.Defaults()
     """The default behaviour that `defaults_version` selects."""
     follows_tags = False

@@ -8,7 +8,7 @@ import pulumi
 import pulumi_azure_native.compute as compute
 
 from azure_swarm import compose
-from azure_swarm.components import inputs, validators
+from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import container_host, plans, present
 from azure_swarm.components.swarm import placement, storage, swarm_cluster
@@ -161,6 +161,8 @@ class VolumeDisk(pulumi.ComponentResource):
     """An Azure managed disk that stores the swarm's volumes.
 
     `up` and `destroy` never delete it directly. It is deleted with its resource group.
+    If the previous state contains the disk, it keeps its type and does not shrink, and
+    services wait for its snapshot.
     """
 
     resource_id: pulumi.Output[str]
@@ -235,7 +237,20 @@ class VolumeDisk(pulumi.ComponentResource):
         self.place = sdk.AttachedDisk(f"{name}-place", place_args, on_swarm)
         cluster.disk = self.place
         cluster.disk_id = managed.id
+        previous = last_update.find("swarm:index:AttachedDisk", f"{name}-place")
+        if "diskId" in previous:
+            disk_id = _wait_for_disk(managed, previous["diskId"])
+            cluster.snapshot_disk_id = pulumi.Output.from_input(disk_id)
         self.register_outputs({"diskId": managed.id})
+
+
+async def _wait_for_disk(managed: compute.Disk, disk_id: str) -> str:
+    """Return `disk_id` when the disk's own update has ended, without a Pulumi dependency.
+
+    A snapshot must not overlap a resize, and a failed resize must not block every service.
+    """
+    await managed.id.is_known()
+    return disk_id
 
 
 async def _list_known(logins: Sequence[Mapping[str, pulumi.Input[str]]]) -> list[Any]:

@@ -366,6 +366,7 @@ def test_a_scheduled_job_goes_back_and_live_replicas_stay(fast_lab):
     assert objects.registry_auths[-1]["password"]
 
 
+@pytest.mark.long
 def test_the_data_disk_gets_a_snapshot_before_its_service_restarts(
     fast_lab, monkeypatch
 ):

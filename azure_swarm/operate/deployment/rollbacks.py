@@ -169,6 +169,9 @@ class Rollback:
             "spec": self._restore(live["spec"], step),
             "registryAuth": login,
         }
+        # The inputs that an older version recorded do not name the disk.
+        if place := state.find_disk(self._stack.export):
+            wanted["snapshotDiskId"] = place["diskId"]
         await provider.update(context, entry["id"], live, wanted)
 
 

@@ -654,6 +654,10 @@ class ServiceArgs(TypedDict):
     disk_id: NotRequired[pulumi.Input[str | None]]
     """The Azure resource id of the data disk that stores the service's volumes. The provider takes a snapshot of the
     disk, at most once per run, before an update restarts the tasks."""
+    snapshot_disk_id: NotRequired[pulumi.Input[str | None]]
+    """The Azure resource id of a data disk whose contents the service can change, for example through a database. The
+    provider takes its snapshot before it creates the service or restarts the tasks. Changing this input does not cause
+    an update."""
     shared_with: NotRequired[pulumi.Input[Sequence[Any] | None]]
     """The other services in the same application that intentionally share this service's host-local volumes or bind
     mounts. If set, the application's unlisted services that write to this data are stopped before this service first

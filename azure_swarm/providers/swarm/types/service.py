@@ -97,6 +97,12 @@ class Service(kit.ResourceType):
             "provider takes a snapshot of the disk, at most once per run, before an update "
             "restarts the tasks.",
         ),
+        "snapshotDiskId": kit.Property(
+            "string",
+            "The Azure resource id of a data disk whose contents the service can change, for "
+            "example through a database. The provider takes its snapshot before it creates "
+            "the service or restarts the tasks. Changing this input does not cause an update.",
+        ),
         "sharedWith": kit.Property(
             "array",
             "The other services in the same application that intentionally share this "
@@ -157,7 +163,7 @@ class Service(kit.ResourceType):
         The service is replaced only if its name or its mode, such as replicated or global,
         changes.
         """
-        apart = {"spec": None, "sharedWith": None, "recordedImage": None}
+        apart = dict.fromkeys(["spec", "sharedWith", "recordedImage", "snapshotDiskId"])
         changed = super().diff(state | apart, inputs | apart)
 
         old: Any = state.get("spec")
@@ -451,8 +457,9 @@ class Service(kit.ResourceType):
         starts_tasks = not live or changes.restarts_tasks(spec, live)
         if starts_tasks:
             await placement.refuse_foreign(client, inputs["name"], inputs["spec"])
-        if "diskId" in inputs and live and starts_tasks:
-            await self._precaution.take(context, inputs["diskId"])
+        disk_id = inputs.get("snapshotDiskId", inputs.get("diskId") if live else None)
+        if disk_id and (starts_tasks or await _may_start_tasks(client, service)):
+            await self._precaution.take(context, disk_id)
 
         host = await service_data.prepare(client, context, inputs, spec)
         spec = constraints.pin_copy(spec, host)
@@ -737,6 +744,22 @@ async def _find_live_spec(client: SwarmClient, service_id: str) -> Plain | None:
             spec: Plain = service["Spec"]
             return spec
     return None
+
+
+async def _may_start_tasks(client: SwarmClient, service: Plain | None) -> bool:
+    """True if an update may start a service's tasks although their template is unchanged.
+
+    Any update reruns a job, retries a failed service, and replaces tasks that have moved.
+    """
+    if service is None:
+        return True
+    live, tasks, nodes = await convergence.read_service(client, service["ID"])
+    return (
+        not judgement.list_in(tasks, "running")
+        or judgement.judge(live, tasks, nodes).verdict is not judgement.Verdict.DONE
+        or judgement.has_moved_tasks(live, tasks)
+        or revival.can_start(live, tasks, nodes)
+    )
 
 
 async def _normalize_spec(client: SwarmClient, service: Plain, wanted: Any) -> Any:

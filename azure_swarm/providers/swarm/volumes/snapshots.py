@@ -140,7 +140,7 @@ def _make_path(group_id: str) -> str:
 
 
 class Precaution:
-    """Takes one safety snapshot of a data disk per run, before its services stop or restart."""
+    """Takes one safety snapshot of a data disk per run, before tasks stop or start."""
 
     def __init__(self, azure: resource_manager.ResourceManager) -> None:
         self._azure = azure

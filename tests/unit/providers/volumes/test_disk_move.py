@@ -208,6 +208,41 @@ def test_a_snapshot_is_taken_before_a_service_on_the_disk_restarts(world, store)
     assert world.steps == ["snapshot while store@worker-0 runs"]
 
 
+def test_new_credentials_need_a_snapshot_only_if_they_restart_tasks(world):
+    inputs = {"name": "web", "spec": make_spec(replicas=3), "diskId": "/disk"}
+    web = world.provider.create("Service", inputs)
+    web = world.provider.update(web, registryAuth={"password": "1"})
+    assert world.steps == []
+    world.provider.delete(world.nodes["worker-0"])
+
+    world.provider.update(web, registryAuth={"password": "2"})
+
+    assert [step.split()[0] for step in world.steps] == ["snapshot"]
+
+
+@pytest.mark.parametrize(
+    ("mode", "change"),
+    [
+        ({"ReplicatedJob": {}}, {"Labels": {"team": "shop"}}),
+        ({"Replicated": {"Replicas": 0}}, {"Mode": {"Replicated": {"Replicas": 1}}}),
+    ],
+)
+def test_a_snapshot_precedes_tasks_that_start_with_the_same_template(
+    world, mode, change
+):
+    spec = make_spec(Mode=mode)
+    inputs = {"name": "migrate", "spec": spec, "diskId": "/disk"}
+    service = world.provider.create("Service", inputs)
+
+    world.provider.update(service, spec=spec | change)
+
+    assert world.steps == ["snapshot while nothing runs"]
+
+
+def test_the_disk_to_snapshot_is_not_a_change_of_the_service(world, store):
+    assert world.provider.diff(store, snapshotDiskId="/disk") == {}
+
+
 def test_an_update_goes_on_if_azure_refuses_the_snapshot(world, store, monkeypatch):
     async def refuse(*_arguments):
         raise resource_manager.RequestRefused(403, "No right.")
