@@ -1,5 +1,6 @@
 """Manages the data disk and Docker volumes on one host by running host_disk.sh there."""
 
+import dataclasses
 import importlib.resources
 import shlex
 import uuid
@@ -13,6 +14,15 @@ COPY_LUN = 1
 _SECONDS = 300
 # A copy may take hours.
 _COPY_SECONDS = 12 * 3_600
+
+
+@dataclasses.dataclass(frozen=True)
+class Content:
+    """A summary of the files in a folder."""
+
+    kib: int = 0
+    fingerprint: str = ""
+    """A hash of the files' names, sizes and times; empty if there are no files."""
 
 
 class HostDisk:
@@ -72,6 +82,33 @@ class HostDisk:
         the new names of those folders by volume.
         """
         return dict(_read_pairs(await self._run("take", volumes, _COPY_SECONDS)))
+
+    async def probe(self, root: str, subpath: str = "") -> Content | None:
+        """Summarize the files at a subpath of a host folder or a local volume.
+
+        Returns None for a folder on the data disk if the disk is not mounted on this host.
+        """
+        words = (await self._run("probe", [root, subpath], _COPY_SECONDS)).split()
+        return Content(int(words[0]), *words[1:]) if words else None
+
+    async def is_written(self, container: str, volume: str) -> bool:
+        """True if a container's anonymous volume has files that are not from its image."""
+        return bool(await self._run("written", [container, volume]))
+
+    async def retain(self, container: str, volume: str) -> None:
+        """Prevent Docker from deleting an anonymous volume together with its container.
+
+        A second container, which never starts, keeps the volume in use.
+        """
+        await self._run("retain", [container, volume])
+
+    async def import_files(self, root: str, subpath: str, volume: str) -> None:
+        """Copy a subpath of a host folder or a local volume to a volume on the data disk."""
+        await self._run("import", [root, subpath, volume], _COPY_SECONDS)
+
+    async def set_owner(self, volume: str, owner: str) -> None:
+        """Give a volume on the data disk a numeric owner, unless the volume has content."""
+        await self._run("own", [volume, owner])
 
     async def set_aside(self, volumes: Iterable[str]) -> dict[str, str]:
         """Remove local Docker volumes to free their names, but keep their files.

@@ -38,6 +38,25 @@ find_data() {
     esac
 }
 
+# Prints a path inside a host folder or a local volume, if it exists. A container may have
+# created a symbolic link there, which must not lead to the host's own files.
+find_path() { # FOLDER_OR_VOLUME SUBPATH
+    case $1 in
+    /*) root=$1 ;;
+    *) root=$(find_data "$1") ;;
+    esac
+    root=$(realpath -qe "$root") || return 0
+    path=$(realpath -qe "$root${2:+/$2}") || return 0
+    case $path/ in "$root"/*) printf '%s\n' "$path" ;; esac
+}
+
+# Docker creates empty folders as mount points, so only files and links count as data.
+find_files() { # PATH EXPRESSION...
+    start=$1
+    shift
+    [ -z "$start" ] || find "$start" -ignore_readdir_race -type f,l "$@"
+}
+
 list_links() { # The volumes that lead to the disk.
     docker volume ls -q |
         xargs -r docker volume inspect --format '{{.Name}} {{index .Options "device"}}' 2>/dev/null |
@@ -246,6 +265,39 @@ take)
         set_aside "$v" >/dev/null
         mkdir -p "$folder/$v"
     done
+    ;;
+probe) # FOLDER_OR_VOLUME SUBPATH
+    case $1 in "$folder"/*) mountpoint -q "$folder" || exit 0 ;; esac
+    data=$(find_path "$1" "$2")
+    first=$(find_files "$data" -print -quit)
+    [ -n "$first" ] || exec echo 0
+    du -sk "$data" | cut -f1
+    find_files "$data" -printf '%P %s %T@\0' | LC_ALL=C sort -z | sha256sum | cut -c1-64
+    ;;
+# Files from the image keep their modification time, and arrive before the container starts.
+written) # CONTAINER VOLUME
+    times=$(docker inspect --format '{{.Created}} {{.State.StartedAt}}' "$1") || exit 0
+    find_files "$(find_data "$2")" \
+        '(' -newermt "${times% *}" -o -newerct "${times#* }" ')' -printf yes -quit
+    ;;
+retain) # CONTAINER VOLUME
+    docker container inspect "azure-swarm-keep-$2" >/dev/null 2>&1 ||
+        docker create --name "azure-swarm-keep-$2" --network none --volume "$2:/azure-swarm" \
+            "$(docker inspect --format '{{.Image}}' "$1")" never-started >/dev/null
+    ;;
+import) # FOLDER_OR_VOLUME SUBPATH VOLUME
+    require_disk
+    users=$(list_users "$3" | xargs)
+    [ -z "$users" ] || fail "Volume '$3' cannot be filled while it is used by $users."
+    data=$(find_path "$1" "$2")
+    if [ -n "$data" ]; then
+        copy "$data" "$3"
+        swap "$3" >/dev/null
+    fi
+    ;;
+own) # VOLUME OWNER
+    require_disk
+    has_files "$folder/$1" || chown "$2" "$folder/$1"
     ;;
 set-aside)
     for v; do set_aside "$v"; done
