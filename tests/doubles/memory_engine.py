@@ -98,7 +98,7 @@ class Engine:
         if path == "/info":
             return self._info()
         if path.startswith("/containers/"):
-            return self._machine.containers[path.split("/")[2]]
+            return self._read_containers(path.split("/")[2], query)
         if path == "/images/create":
             if "missing" in query["fromImage"]:
                 raise EngineError(404, f"manifest for {query['fromImage']} not found")
@@ -131,6 +131,26 @@ class Engine:
         if path.startswith("/nodes"):
             return self._nodes(swarm, method, path, query, body)
         return swarm.objects.answer(method, path, query, body, auth)
+
+    def _read_containers(self, name: str, query: Mapping[str, str]) -> Any:
+        """Inspect a container, or list those with mounts. A test's own answer comes first."""
+        files = self._machine.files
+        if name in self._machine.containers:
+            return self._machine.containers[name]
+        if name == "json":
+            return [
+                container.describe()
+                for container in files.containers.values()
+                if container.matches(query)
+            ]
+        container = files.find_container(name)
+        if container is None:
+            raise EngineError(404, f"No such container: {name}")
+        return {
+            "Id": container.id,
+            "State": {"Running": container.runs},
+            "Mounts": container.describe()["Mounts"],
+        }
 
     def _leading_swarm(self) -> "memory_swarm.Swarm":
         machine = self._machine

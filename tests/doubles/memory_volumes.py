@@ -7,7 +7,11 @@ it starts, when it is told to stop, and at `write_rows`. Tests find all of it at
 tests/sandbox/test_attached_disk.py holds it to a real host.
 """
 
+import copy
 import dataclasses
+import hashlib
+import json
+import posixpath
 import shlex
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
@@ -21,8 +25,20 @@ if TYPE_CHECKING:
 
 Task = dict[str, Any]
 
+IMAGE_ROW = 0
+"""The file that Docker copies from an image into an empty volume."""
 _AFTER_SCRIPT = "' volumes "
-_CHANGES = ("mount", "take", "set-aside", "unlink", "fetch", "swap")
+_CHANGES = (
+    "mount",
+    "take",
+    "set-aside",
+    "unlink",
+    "fetch",
+    "swap",
+    "retain",
+    "import",
+    "own",
+)
 _NOT_STARTED = ("pending", "preparing")
 _ROW_KIB = 4
 
@@ -33,15 +49,44 @@ class Folder:
 
     rows: list[int] = dataclasses.field(default_factory=list)
     ballast_kib: int = 0
+    owner: str = "0:0"
+    children: dict[str, "Folder"] = dataclasses.field(default_factory=dict)
 
     @property
     def kib(self) -> int:
-        """The space that it takes."""
-        return self.ballast_kib + _ROW_KIB * len(self.rows)
+        """The space that it takes, including its subfolders."""
+        below = sum(child.kib for child in self.children.values())
+        return self.ballast_kib + _ROW_KIB * len(self.rows) + below
+
+    @property
+    def is_empty(self) -> bool:
+        """True if it contains neither rows nor subfolders."""
+        return not (self.rows or self.children)
 
     def copy(self) -> "Folder":
-        """Return another folder with the same rows."""
-        return Folder(list(self.rows), self.ballast_kib)
+        """Return another folder with the same rows, subfolders and owner."""
+        return copy.deepcopy(self)
+
+    def find(self, subpath: str) -> "Folder | None":
+        """Return a subfolder if it exists."""
+        folder = self
+        for name in filter(None, subpath.split("/")):
+            folder = folder and folder.children.get(name)
+        return folder
+
+    def create(self, subpath: str) -> "Folder":
+        """Return a subfolder, creating it if necessary."""
+        folder = self
+        for name in filter(None, subpath.split("/")):
+            folder = folder.children.setdefault(name, Folder())
+        return folder
+
+    def list_files(self, prefix: str = "") -> list[tuple[str, int]]:
+        """List the rows of the folder and its subfolders, each with its subpath."""
+        files = [(prefix, row) for row in self.rows]
+        for name, child in sorted(self.children.items()):
+            files += child.list_files(f"{prefix}{name}/")
+        return files
 
 
 @dataclasses.dataclass(eq=False)
@@ -75,16 +120,26 @@ class Mount:
     """What a container has at a path."""
 
     source: str
-    """The name of a volume, or a path on the host; empty for a volume without a name."""
+    """The name of a volume, or a path on the host."""
     target: str
     folder: Folder
     volume: Volume | None = None
     writes: bool = True
+    is_anonymous: bool = False
+    """True if Docker created the volume for this container."""
 
     @property
     def is_on_disk(self) -> bool:
         """True if its folder is on the disk."""
         return self.volume is not None and self.volume.is_on_disk
+
+    def describe(self) -> dict[str, Any]:
+        """Return the mount as the Engine API lists it."""
+        common = {"Destination": self.target, "RW": self.writes}
+        if self.volume is None:
+            return {"Type": "bind", "Source": self.source, **common}
+        driver = self.volume.driver
+        return {"Type": "volume", "Name": self.source, "Driver": driver, **common}
 
 
 @dataclasses.dataclass
@@ -96,6 +151,41 @@ class Container:
     task: Task | None = None
     runs: bool = False
     has_written: bool = False
+
+    @property
+    def id(self) -> str:
+        """The container's ID."""
+        return _hash(self.name)
+
+    def describe(self) -> dict[str, Any]:
+        """Return the container as `GET /containers/json` lists it."""
+        labels = {}
+        if self.task is not None:
+            labels = {
+                **(self.task["Spec"]["ContainerSpec"].get("Labels") or {}),
+                "com.docker.swarm.node.id": self.task["NodeID"],
+                "com.docker.swarm.service.id": self.task["ServiceID"],
+                "com.docker.swarm.service.name": self.name.rsplit(".", 2)[0],
+                "com.docker.swarm.task": "",
+                "com.docker.swarm.task.id": self.task["ID"],
+                "com.docker.swarm.task.name": self.name,
+            }
+        return {
+            "Id": self.id,
+            "Names": [f"/{self.name}"],
+            "State": "running" if self.runs else "exited",
+            "Labels": labels,
+            "Mounts": [mount.describe() for mount in self.mounts],
+        }
+
+    def matches(self, query: Mapping[str, str]) -> bool:
+        """True if `GET /containers/json` lists the container for a query."""
+        filters = json.loads(query.get("filters", "{}"))
+        assert filters.keys() <= {"label"}, f"The double cannot filter by {filters}."
+        labels = self.describe()["Labels"]
+        present = {*labels, *map("=".join, labels.items())}
+        is_listed = self.runs or query.get("all") in ("1", "true")
+        return is_listed and present.issuperset(filters.get("label", ()))
 
     def has_volume(self, name: str) -> bool:
         """True if it mounts a volume."""
@@ -117,6 +207,28 @@ class Files:
         if volume is None or volume.is_on_disk or volume.is_foreign:
             return None
         return self.folders.get(volume.device) if volume.device else volume.own
+
+    def create_folder(self, path: str) -> Folder:
+        """Return a folder of the host, creating it and its parents if necessary."""
+        if path not in self.folders:
+            parent, name = posixpath.split(path.rstrip("/"))
+            folder = self.create_folder(parent).create(name) if name else Folder()
+            self.folders[path] = folder
+        return self.folders[path]
+
+    def find_container(self, reference: str) -> Container | None:
+        """Return the container with this name or ID."""
+        for container in self.containers.values():
+            if reference in (container.name, container.id):
+                return container
+        return None
+
+    def remove_with_volumes(self, container: Container) -> None:
+        """Remove a container and its anonymous volumes, unless another container uses them."""
+        del self.containers[container.name]
+        for mount in container.mounts:
+            if mount.is_anonymous and not self.list_containers(mount.source):
+                self.volumes.pop(mount.source, None)
 
     def list_containers(self, name: str) -> list[Container]:
         """List the containers that have a volume, also stopped ones."""
@@ -146,7 +258,14 @@ class Volumes:
         """How many of the next copies to the disk fail."""
         self.read_backup: Callable[[], dict[str, Folder]] = dict
         """The folders of the second disk, from which `fetch` copies."""
+        self.images: dict[str, list[str]] = {}
+        """The VOLUME paths of images. A key may omit the digest, or the tag and the digest."""
+        self.image_files: set[str] = set()
+        """The container paths at which images contain a file, `IMAGE_ROW`."""
+        self.unwritten: set[str] = set()
+        """The container paths to which tasks do not write, although they may."""
         self.last_row = 0
+        self._anonymous_volumes = 0
         self._foreign: dict[str, Folder] = {}
 
     def read(self, service: str, target: str = "") -> list[int]:
@@ -174,20 +293,22 @@ class Volumes:
         *,
         options: Mapping[str, str] | None = None,
         kib: int = 0,
+        subpath: str = "",
     ) -> list[int]:
-        """Write a row to a volume of a host, and return all its rows.
+        """Write a row to a volume or an absolute path of a host, and return all its rows.
 
         A new volume gets the `options`. The volume grows by `kib`, too.
         """
         driver = {"DriverConfig": {"Options": options}}
-        mount = {"Type": "volume", "Source": volume, "VolumeOptions": driver}
-        folder = self._open(self._machines.all[host], mount).folder
+        kind = "bind" if volume.startswith("/") else "volume"
+        mount = {"Type": kind, "Source": volume, "VolumeOptions": driver}
+        folder = self._open(self._machines.all[host], mount).folder.create(subpath)
         folder.ballast_kib += kib
         return self._add_row(folder)
 
-    def put_on_disk(self, volume: str) -> list[int]:
+    def put_on_disk(self, volume: str, subpath: str = "") -> list[int]:
         """Write a row to a folder of the disk, and return all its rows."""
-        return self._add_row(self.disk.setdefault(volume, Folder()))
+        return self._add_row(self.disk.setdefault(volume, Folder()).create(subpath))
 
     def start_by_hand(self, host: str, name: str, volume: str) -> Container:
         """Start a container as `docker run -v` does. To stop it, set its `runs`."""
@@ -241,7 +362,7 @@ class Volumes:
             is_wanted = task["DesiredState"] in ("running", "complete")
             if not is_wanted or task["Status"]["State"] not in ("preparing", "running"):
                 continue
-            mounts = (task["Spec"].get("ContainerSpec") or {}).get("Mounts")
+            mounts = self._list_mounts(task["Spec"].get("ContainerSpec") or {})
             machine = swarm.machine_of(task["NodeID"]) if mounts else None
             if machine is None or task["Name"] in machine.files.containers:
                 continue
@@ -257,6 +378,25 @@ class Volumes:
                 container = Container(task["Name"], opened, task)
                 machine.files.containers[task["Name"]] = container
 
+    def list_image_volumes(self, image: str) -> list[str]:
+        """Return the VOLUME paths of an image."""
+        tagged = image.partition("@")[0]
+        has_tag = ":" in posixpath.basename(tagged)
+        repository = tagged.rpartition(":")[0] if has_tag else tagged
+        for key in (image, tagged, repository):
+            if key in self.images:
+                return self.images[key]
+        return []
+
+    def _list_mounts(self, spec: Mapping[str, Any]) -> list[Mapping[str, Any]]:
+        """List the mounts of a container spec, and those that its image adds."""
+        mounts = list(spec.get("Mounts") or [])
+        for path in self.list_image_volumes(spec.get("Image", "")):
+            target = posixpath.normpath(path)
+            if all(posixpath.normpath(mount["Target"]) != target for mount in mounts):
+                mounts.append({"Type": "volume", "Target": target})
+        return mounts
+
     def follow(self, swarm: "memory_swarm.Swarm") -> None:
         """Start, stop and remove containers as their tasks say."""
         for machine in self._machines.all.values():
@@ -269,6 +409,8 @@ class Volumes:
         self, machine: "memory_swarm.Machine", container: Container, task: Task
     ) -> None:
         state = task["Status"]["State"]
+        if state not in _NOT_STARTED:
+            task["Status"].setdefault("ContainerStatus", {"ContainerID": container.id})
         is_member = task["NodeID"] == machine.node_id
         runs = state == "running" and is_member
         is_first = runs and not container.runs
@@ -280,24 +422,27 @@ class Volumes:
         container.runs = runs
         has_ended = not runs and state not in _NOT_STARTED
         if not is_member or (has_ended and task["DesiredState"] == "remove"):
-            del machine.files.containers[container.name]
+            machine.files.remove_with_volumes(container)
 
     def _open(self, machine: "memory_swarm.Machine", mount: Mapping[str, Any]) -> Mount:
         """Find or create what a container gets for a mount of its spec."""
         files = machine.files
         source = mount.get("Source") or ""
-        volume = None
-        if mount.get("Type", "bind") == "bind":
-            folder = files.folders.setdefault(source, Folder())
-        elif not source:
-            folder = Folder()
-        else:
-            driver = (mount.get("VolumeOptions") or {}).get("DriverConfig") or {}
-            new = Volume(driver.get("Name") or "local", driver.get("Options") or {})
-            volume = files.volumes.setdefault(source, new)
-            folder = self._open_volume(machine, source, volume)
+        target = mount.get("Target", "")
         writes = not mount.get("ReadOnly")
-        return Mount(source, mount.get("Target", ""), folder, volume, writes)
+        if mount.get("Type", "bind") == "bind":
+            return Mount(source, target, files.create_folder(source), None, writes)
+
+        self._anonymous_volumes += not source
+        name = source or _hash(f"volume {self._anonymous_volumes}")
+        options = mount.get("VolumeOptions") or {}
+        driver = options.get("DriverConfig") or {}
+        new = Volume(driver.get("Name") or "local", driver.get("Options") or {})
+        volume = files.volumes.setdefault(name, new)
+        folder = self._open_volume(machine, name, volume)
+        if target in self.image_files and folder.is_empty and not options.get("NoCopy"):
+            folder.rows.append(IMAGE_ROW)
+        return Mount(name, target, folder, volume, writes, is_anonymous=not source)
 
     def _open_volume(
         self, machine: "memory_swarm.Machine", name: str, volume: Volume
@@ -313,7 +458,7 @@ class Volumes:
         if not volume.device:
             return volume.own
         if not volume.is_on_disk:
-            return machine.files.folders.setdefault(volume.device, Folder())
+            return machine.files.create_folder(volume.device)
         folder = self.disk.get(volume.device.removeprefix(f"{disk.FOLDER}/"))
         if folder is None or self.mounted_on != machine.name:
             raise NotMounted(
@@ -326,7 +471,7 @@ class Volumes:
     def _write(self, host: str, container: Container) -> None:
         container.has_written = True
         for mount in container.mounts:
-            if mount.writes:
+            if mount.writes and mount.target not in self.unwritten:
                 self._add_row(mount.folder)
                 self.note(self.last_row, host, container, mount)
 
@@ -378,7 +523,7 @@ class Script:
         for name in names:
             if self._find_data(name):
                 yield f"host {name}"
-            if self._is_mounted() and self._volumes.read_disk(name):
+            if self._is_mounted() and self._has_disk_files(name):
                 yield f"disk {name}"
             if name in self._files.volumes and self._files.volumes[name].is_foreign:
                 yield f"foreign {name}"
@@ -422,6 +567,47 @@ class Script:
             self._set_aside(name)
             self._disk.setdefault(name, Folder())
 
+    def _probe(self, root: str, subpath: str) -> list[object]:
+        if root.startswith(f"{disk.FOLDER}/") and not self._is_mounted():
+            return []
+        folder = self._find_path(root, subpath)
+        files = folder.list_files() if folder else []
+        return [folder.kib, _hash(str(files))] if files else [0]
+
+    def _written(self, container: str, name: str) -> list[str]:
+        folder = self._files.find_container(container) and self._find_data(name)
+        files = folder.list_files() if folder else []
+        return ["yes"] if any(row != IMAGE_ROW for _, row in files) else []
+
+    def _retain(self, container: str, name: str) -> None:
+        keeper = f"azure-swarm-keep-{name}"
+        if keeper in self._files.containers:
+            return
+        if self._files.find_container(container) is None:
+            raise self._make_error(f"Error: No such object: {container}")
+        self._volumes.start_by_hand(self._host, keeper, name).runs = False
+
+    def _import(self, root: str, subpath: str, name: str) -> None:
+        self._require_disk()
+        if users := " ".join(self._users(name)):
+            raise self._make_error(
+                f"Volume '{name}' cannot be filled while it is used by {users}."
+            )
+        if folder := self._find_path(root, subpath):
+            self._copy(folder, name)
+            list(self._put_copy(name))
+
+    def _own(self, name: str, owner: str) -> None:
+        self._require_disk()
+        if name not in self._disk:
+            raise self._make_error(
+                f"chown: cannot access '{disk.FOLDER}/{name}': No such file or directory"
+            )
+        folder = self._disk[name]
+        if folder.is_empty:
+            group = folder.owner.partition(":")[2]
+            folder.owner = owner if ":" in owner else f"{owner}:{group}"
+
     def _set_aside(self, *names: str) -> list[str]:
         lines = []
         for name in filter(self._is_local, names):
@@ -458,7 +644,7 @@ class Script:
         return self._put_copy(name)
 
     def _put_copy(self, name: str) -> Iterator[str]:
-        if self._volumes.read_disk(name):
+        if self._has_disk_files(name):
             kept = _make_name(name, self._disk)
             self._disk[kept] = self._disk[name]
             yield kept
@@ -485,9 +671,22 @@ class Script:
         if not self._is_mounted():
             raise self._make_error(f"The disk is not mounted at {disk.FOLDER}.")
 
+    def _has_disk_files(self, name: str) -> bool:
+        return name in self._disk and not self._disk[name].is_empty
+
+    def _find_path(self, root: str, subpath: str) -> Folder | None:
+        """Return a subfolder of a host folder or of a local volume."""
+        if root.startswith(f"{disk.FOLDER}/"):
+            folder = Folder(children=self._disk).find(root.removeprefix(disk.FOLDER))
+        elif root.startswith("/"):
+            folder = self._files.create_folder("/").find(root)
+        else:
+            folder = self._files.find_folder(root)
+        return folder and folder.find(subpath)
+
     def _find_data(self, name: str) -> Folder | None:
         folder = self._files.find_folder(name)
-        return folder if folder and folder.rows else None
+        return folder if folder and not folder.is_empty else None
 
     def _copy(self, folder: Folder, name: str) -> None:
         """Copy a folder beside a volume of the disk."""
@@ -510,6 +709,10 @@ class Script:
 
     def _make_error(self, text: str) -> kit.ResourceError:
         return kit.ResourceError(f"A command on host '{self._host}' failed: {text}")
+
+
+def _hash(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()
 
 
 def _make_name(name: str, taken: Mapping[str, Any]) -> str:

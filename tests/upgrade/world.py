@@ -79,7 +79,7 @@ class _Engine(memory_engine.Engine):
 
     async def request(self, method: str, path: str, **options: Any) -> Any:
         """Answer like the Engine API."""
-        if not path.startswith("/containers/"):
+        if not path.startswith("/containers/") or path == "/containers/json":
             return await super().request(method, path, **options)
         containers = self._machine.containers
         name = path.split("/")[2]
