@@ -635,6 +635,13 @@ class Script:
             raise self._make_error(f"The backup has no volume '{name}'.")
         self._copy(backup[name], prefix + name)
 
+    def _fetch_kept(self, name: str, restore: str, kept: str) -> None:
+        self._wait(restore)
+        self._require_disk()
+        if kept not in self._disk:
+            raise self._make_error(f"The data disk has no folder '{kept}'.")
+        self._copy(self._disk[kept], name)
+
     def _swap(self, name: str, restore: str) -> Iterator[str]:
         self._wait(restore)
         if users := " ".join(self._users(name)):

@@ -166,6 +166,11 @@ async def play(host):
     seen["an earlier restore swaps"] = await _read_refusal(earlier.swap("c-disk"))
     seen["swap of a volume in use"] = await _read_refusal(host.disk.swap("c-aside"))
     host.remove("c-three")
+
+    seen["no kept folder"] = await _read_refusal(host.disk.fetch_kept("c-back", "c-no"))
+    await host.disk.fetch_kept("c-back", replaced["c-both"])
+    await host.disk.swap("c-back")
+    seen["rows of a kept folder"] = host.write("c-back", _on_disk("c-back"))
     return seen
 
 

@@ -133,6 +133,10 @@ class HostDisk:
         """Copy a volume from the attached backup disk to a staging folder on the data disk."""
         await self._run("fetch", [volume, self._restore, self._prefix], _COPY_SECONDS)
 
+    async def fetch_kept(self, volume: str, folder: str) -> None:
+        """Copy the files that an earlier `swap` kept in a folder to the staging folder."""
+        await self._run("fetch-kept", [volume, self._restore, folder], _COPY_SECONDS)
+
     async def wait_until_idle(self) -> None:
         """Wait until any restore step on the host has ended, even if its caller was interrupted."""
         await self._run("wait", [self._restore], _COPY_SECONDS)

@@ -323,6 +323,12 @@ fetch)
     [ -d "$backup/$1" ] || fail "The backup has no volume '$1'."
     copy "$backup/$1" "${3-}$1"
     ;;
+fetch-kept) # VOLUME RESTORE FOLDER
+    require_claim "$2"
+    require_disk
+    [ -d "$folder/$3" ] || fail "The data disk has no folder '$3'."
+    copy "$folder/$3" "$1"
+    ;;
 # The lock is all that it waits for.
 wait)
     require_claim "$1"
