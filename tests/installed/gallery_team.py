@@ -20,7 +20,8 @@ def deploy(user):
     user.run("azure-swarm", "init", "--location", "swedencentral")
     user.run("azure-swarm", "setup")
     user.run("azure-swarm", "pulumi", "config", "set", "addressSpace", "10.69.0.0/16")
-    user.run("azure-swarm", "env", "set", "DB_PASSWORD", typed=team.PASSWORD)
+    setting = ("--secret", "--path", "variables.DB_PASSWORD")
+    user.run("azure-swarm", "pulumi", "config", "set", *setting, typed=team.PASSWORD)
     user.run("azure-swarm", "up")
 
 
