@@ -6,7 +6,8 @@ Examples:
     azure-swarm restore shop_data
 """
 
-from collections.abc import Sequence
+import contextlib
+from collections.abc import AsyncIterator, Sequence
 from typing import Any
 
 from azure_swarm import hints, operate
@@ -106,10 +107,20 @@ async def fetch(
     volume: str,
     backup: snapshots.Snapshot,
 ) -> None:
-    """Copy a volume from a backup onto the data disk, next to the current volume.
+    """Copy a volume from a backup onto the data disk, next to the current volume."""
+    async with attach(azure, host, place, backup):
+        terminal.log(f"copying {volume}")
+        await host.fetch(volume)
 
-    The backup is read through a temporary managed disk.
-    """
+
+@contextlib.asynccontextmanager
+async def attach(
+    azure: resource_manager.ResourceManager,
+    host: HostDisk,
+    place: dict[str, Any],
+    backup: snapshots.Snapshot,
+) -> AsyncIterator[None]:
+    """Attach a backup to the storage host as a temporary managed disk."""
     # A fixed name lets each run find a disk left behind by an interrupted run.
     copy = ManagedDisk(azure, f"{place['diskId']}-restore")
 
@@ -126,8 +137,7 @@ async def fetch(
         terminal.log("copying the backup to a disk")
         await copy.create_from(backup.id, ManagedDisk(azure, place["diskId"]))
         await copy.attach(place["machineId"], COPY_LUN)
-        terminal.log(f"copying {volume}")
-        await host.fetch(volume)
+        yield
     finally:
         await discard()
 

@@ -43,10 +43,7 @@ class HostDisk:
         arguments: Iterable[str] = (),
         seconds: float = _SECONDS,
     ) -> str:
-        file = importlib.resources.files(__package__).joinpath("host_disk.sh")
-        script = f"folder={disk.FOLDER} lun_of_copy={COPY_LUN}\n{file.read_text()}"
-        words = ["sudo", "sh", "-euc", script, "volumes", verb, *arguments]
-        command = shlex.join(words)
+        command = _make_command(verb, arguments)
         return await self._client.hosts.run(self._host, command, seconds=seconds)
 
     async def list_places(self, volumes: Iterable[str]) -> set[tuple[str, str]]:
@@ -137,6 +134,13 @@ class HostDisk:
         """Copy the files that an earlier `swap` kept in a folder to the staging folder."""
         await self._run("fetch-kept", [volume, self._restore, folder], _COPY_SECONDS)
 
+    def make_backup_command(self, volume: str, program: Iterable[str]) -> str:
+        """Return a command that runs a program as root while the attached backup is mounted.
+
+        The volume's folder in the backup is appended to the program's arguments.
+        """
+        return _make_command("read-backup", [volume, self._restore, *program])
+
     async def wait_until_idle(self) -> None:
         """Wait until any restore step on the host has ended, even if its caller was interrupted."""
         await self._run("wait", [self._restore], _COPY_SECONDS)
@@ -160,6 +164,13 @@ class HostDisk:
     async def release(self) -> None:
         """Unmount the data disk, which must no longer be in use by any container."""
         await self._run("release")
+
+
+def _make_command(verb: str, arguments: Iterable[str]) -> str:
+    file = importlib.resources.files(__package__).joinpath("host_disk.sh")
+    script = f"folder={disk.FOLDER} lun_of_copy={COPY_LUN}\n{file.read_text()}"
+    words = ["sudo", "sh", "-euc", script, "volumes", verb, *arguments]
+    return shlex.join(words)
 
 
 def _read_pairs(text: str) -> list[tuple[str, str]]:

@@ -113,6 +113,16 @@ await_device() { # LUN
     done
 }
 
+# Mounts the attached backup until this script exits.
+mount_backup() { # VOLUME RESTORE
+    require_claim "$2"
+    await_device "$lun_of_copy"
+    mkdir -p "$backup"
+    trap 'umount "$backup"' EXIT
+    mount -t ext4 "$device" "$backup"
+    [ -d "$backup/$1" ] || fail "The backup has no volume '$1'."
+}
+
 # A disk tells its new size only when it is asked.
 await_size() { # GIB
     controller=/sys/class/block/$(basename "$(readlink -f "$device")")/device
@@ -314,20 +324,15 @@ claim)
     echo "$1" >"$claim"
     ;;
 fetch)
-    require_claim "$2"
     require_disk
-    await_device "$lun_of_copy"
-    mkdir -p "$backup"
-    trap 'umount "$backup"' EXIT
-    mount -t ext4 "$device" "$backup"
-    [ -d "$backup/$1" ] || fail "The backup has no volume '$1'."
+    mount_backup "$1" "$2"
     copy "$backup/$1" "${3-}$1"
     ;;
-fetch-kept) # VOLUME RESTORE FOLDER
-    require_claim "$2"
-    require_disk
-    [ -d "$folder/$3" ] || fail "The data disk has no folder '$3'."
-    copy "$folder/$3" "$1"
+read-backup) # VOLUME RESTORE COMMAND...
+    mount_backup "$1" "$2"
+    root=$backup/$1
+    shift 2
+    "$@" "$root"
     ;;
 # The lock is all that it waits for.
 wait)
