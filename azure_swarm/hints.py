@@ -93,6 +93,13 @@ def current() -> Hints:
     return Hints(**json.loads(os.environ.get(VARIABLE) or "{}"))
 
 
+def make_pulumi(arguments: str) -> str:
+    """Return a Pulumi command for code that may also run under plain `pulumi`."""
+    if VARIABLE in os.environ:
+        return current().pulumi(arguments)
+    return f"pulumi {arguments}"
+
+
 def _quote(value: str) -> str:
     if all(letter.isalnum() or letter in "-_./:" for letter in value):
         return value

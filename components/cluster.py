@@ -27,6 +27,7 @@ from azure_swarm.components.swarm import (
     compose_stack,
     exposure,
     forwarding,
+    image_volumes,
     port_lists,
     promoted_images,
     schedules,
@@ -240,6 +241,10 @@ class Cluster:
             disk_name=self._disk_name,
             env_files=args.get("env_files"),
             defaults_version=args.get("defaults_version", defaults.OLDEST),
+            registries=image_volumes.Access(
+                args.get("registry_accounts", {}),
+                args.get("registry_authorities", {}),
+            ),
         )
         self._plan = list(self._applications.plan)
         if args.get("require_digests"):
@@ -553,6 +558,7 @@ class Cluster:
             "subnet_size": self._network_options.swarm_subnet_size,
             "data_path_port": self._network_options.data_path_port,
             "moving_volumes": sorted(disk.collect_volumes(self._applications.on_disk)),
+            "mounts": self._applications.collect_mounts(),
         }
         if self._applications.routes and built_in.VOLUME not in args["moving_volumes"]:
             # Losing this volume is safe: the proxies keep their current certificates until new

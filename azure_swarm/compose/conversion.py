@@ -50,6 +50,17 @@ class Build:
 
 
 @dataclasses.dataclass(frozen=True)
+class ImageVolumes:
+    """The `VOLUME` paths that the images of a stack declare."""
+
+    by_service: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    by_image: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    """The paths of each pulled image and base image that has been read."""
+    unchecked: list[str] = dataclasses.field(default_factory=list)
+    """The services whose images could not be read, and so may have more paths."""
+
+
+@dataclasses.dataclass(frozen=True)
 class StackSpec:
     """The Engine API specs of a stack's objects, keyed as in the file.
 
@@ -85,6 +96,10 @@ class StackSpec:
     """The file, service and name of each entry that env files have supplied."""
     files: list[pathlib.Path] = dataclasses.field(default_factory=list, compare=False)
     """The compose files that were read."""
+    image_volumes: ImageVolumes = dataclasses.field(
+        default_factory=ImageVolumes, compare=False
+    )
+    """Empty until a deployment reads the images."""
 
     def list_too_new(self, engine: int) -> list[versions.Need]:
         """List the keys that need a newer engine than `engine`, a major version."""

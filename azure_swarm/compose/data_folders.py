@@ -9,11 +9,11 @@ import os
 import pathlib
 import posixpath
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
 from azure_swarm.compose import container_specs, errors, local_folders, model
-from azure_swarm.engine_api import homes
+from azure_swarm.engine_api import ApiObject, Service, homes, mounts
 
 # Such as nginx.conf, Caddyfile and .env, but not conf.d, pg-17.2 or .cache.
 _FILE_NAME = re.compile(r".+\.[A-Za-z]\w+|[A-Z]\w*file|\.(env.*|ht\w+|\w+rc)")
@@ -33,24 +33,83 @@ _STANDARD = (
 _OURS = "/var/lib/azure-swarm"
 
 
-def declare_volumes(project: model.Project) -> dict[pathlib.Path, str]:
-    """Add a volume for each local folder for data, and return their keys."""
+Deployed = Callable[[str], Sequence[ApiObject]]
+"""Returns the deployed specs of a service, given its name on the swarm."""
+
+
+def declare_volumes(
+    project: model.Project, deployed: Deployed
+) -> dict[pathlib.Path, str]:
+    """Add a volume for each local data folder, and return their keys.
+
+    A writable folder that is deployed as a volume stays a volume, whatever it contains now.
+    """
+    existing = set()
+    for service in project.services:
+        for spec in deployed(f"{project.stack}_{service}"):
+            existing.update(homes.list_volumes(spec))
+
     data: dict[pathlib.Path, str] = {}
     for path, volume in _list_mounts(project):
+        source = volume.get("source")
+        if not isinstance(source, model.LocalPath) or volume.get("read_only"):
+            continue
+        folder = pathlib.Path(source)
+        if folder in data:
+            continue
         if _is_for_data(project, path, volume):
-            folder = pathlib.Path(volume["source"])
-            if folder not in data:
-                data[folder] = _declare_volume(project, path, folder)
+            data[folder] = _declare_volume(project, path, folder)
+        elif f"{project.stack}_{_make_key(project, folder)}" in existing:
+            data[folder] = _declare_volume(project, path, folder)
+            reason = (
+                "has files on this machine, so a new stack would refuse it. Move them out "
+                "of the folder, and copy them into the volume with 'azure-swarm cp'"
+            )
+            project.warn(path, reason)
     return data
+
+
+def keep_owners(
+    project: model.Project, keys: Collection[str], deployed: Deployed
+) -> None:
+    """Let the volumes of data folders belong to a service's `user`, as the local folders do.
+
+    The provider sets the owner of an empty `nocopy` volume. Without `nocopy`, Docker would
+    overwrite that owner with the image's. A deployed service does not restart for this.
+    """
+    folders = [item for item in _list_mounts(project) if item[1].get("source") in keys]
+    owned = set()
+    for path, volume in folders:
+        user = project.services[str(path[1])].get("user")
+        if volume.get("read_only") or user in (None, "", "root"):
+            continue
+        if mounts.find_owner(user):
+            owned.add(volume["source"])
+        else:
+            reason = (
+                "is a volume that belongs to root, unless the image has that folder. To "
+                "let the service write to it, give 'user' as numbers, such as 1000:1000"
+            )
+            project.warn(path, reason)
+
+    for path, volume in folders:
+        user = project.services[str(path[1])].get("user")
+        is_owned = volume["source"] in owned
+        for spec in deployed(f"{project.stack}_{path[1]}"):
+            mount = mounts.index(spec).get(posixpath.normpath(volume["target"]))
+            if mount and Service(spec).container.get("User") == (user or None):
+                is_owned = bool((mount.get("VolumeOptions") or {}).get("NoCopy"))
+        if is_owned:
+            volume["volume"] = {"nocopy": True}
 
 
 def _list_mounts(project: model.Project) -> list[tuple[errors.Path, dict[str, Any]]]:
     """List the volumes of all services, each with its path."""
-    mounts: list[tuple[errors.Path, dict[str, Any]]] = []
+    found: list[tuple[errors.Path, dict[str, Any]]] = []
     for name, service in project.services.items():
         for index, volume in enumerate(service.get("volumes", [])):
-            mounts.append((("services", name, "volumes", index), volume))
-    return mounts
+            found.append((("services", name, "volumes", index), volume))
+    return found
 
 
 def warn_of_host_folders(project: model.Project) -> None:
@@ -82,10 +141,8 @@ def _is_for_data(
     path: errors.Path,
     volume: dict[str, Any],
 ) -> bool:
-    """True for a writable mount of a local folder that a fresh clone has no files in."""
-    source = volume.get("source")
-    if not isinstance(source, model.LocalPath) or volume.get("read_only"):
-        return False
+    """True if a mounted local path is a folder that has no files in a fresh clone."""
+    source: model.LocalPath = volume["source"]
     if source.written.startswith("~"):
         # The way from the project to a home differs from machine to machine.
         return False
@@ -103,15 +160,8 @@ def _is_for_data(
     )
 
 
-def _declare_volume(
-    project: model.Project,
-    path: errors.Path,
-    folder: pathlib.Path,
-) -> str:
-    """Add the volume that stands for a folder, and return its key.
-
-    The key depends on the folder's path alone: a volume with another name starts empty.
-    """
+def _make_key(project: model.Project, folder: pathlib.Path) -> str:
+    """Return the key of a folder's volume, which depends only on the folder's path."""
     relative = os.path.relpath(folder, project.directory)
     words = re.findall(r"[A-Za-z0-9_-]+", relative)
     key = ".".join(["folder", *words])
@@ -119,7 +169,17 @@ def _declare_volume(
         # No plain path leads to two dots.
         digest = hashlib.sha256(os.fsencode(relative)).hexdigest()[:8]
         key = f"{key[:100]}..{digest}"
+    return key
 
+
+def _declare_volume(
+    project: model.Project,
+    path: errors.Path,
+    folder: pathlib.Path,
+) -> str:
+    """Add the volume that stands for a folder, and return its key."""
+    relative = os.path.relpath(folder, project.directory)
+    key = _make_key(project, folder)
     name = f"{project.stack}_{key}"
     for other in project.volumes:
         if other == key or project.object_name("volumes", other) == name:

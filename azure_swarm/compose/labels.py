@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from azure_swarm.compose import errors, model, service_specs
-from azure_swarm.engine_api import automation, cron, databases
+from azure_swarm.engine_api import automation, cron, databases, homes
 
 _SKIP_RUNNING = "swarm.cronjob.skip-running"
 _QUERY_REGISTRY = "swarm.cronjob.query-registry"
@@ -26,6 +26,7 @@ _KNOWN = (
     # A job always has the account of its registry.
     "swarm.cronjob.registry-auth",
     databases.LABEL,
+    homes.EPHEMERAL_LABEL,
     "azure-swarm.proxy",
     "azure-swarm.ready",
     "azure-swarm.routes",
@@ -49,7 +50,7 @@ def apply(project: model.Project) -> None:
     for name in project.services:
         service = _Service(project, name)
         service.warn_of_strays()
-        service.check_database_label()
+        service.check_data_labels()
         # swarm-cronjob cannot start a job that is scaled to 0, so that one is ours anyway.
         is_handed_over = service.mode == "replicated-job" and service.replicas == 0
         if is_handed_over or not has_cronjob:
@@ -95,13 +96,17 @@ class _Service:
             self._ignore(label, reason)
 
         for label in self._keys.get("labels") or {}:
-            if label in (*_AUTOMATING, databases.LABEL) and label not in self._labels:
+            if (
+                label in (*_AUTOMATING, databases.LABEL, homes.EPHEMERAL_LABEL)
+                and label not in self._labels
+            ):
                 path = (*self._path[:-1], "labels", label)
                 self._project.ignore(path, "it belongs under deploy.labels")
 
-    def check_database_label(self) -> None:
-        """Refuse a database label that is neither true nor false."""
+    def check_data_labels(self) -> None:
+        """Refuse invalid values in the labels that describe the service's data."""
         self._read(databases.LABEL, automation.parse_switch)
+        self._read(homes.EPHEMERAL_LABEL, _check_paths)
 
     def apply_schedule(self) -> None:
         """Make the service a job that is scaled to 0, if its labels enable a schedule."""
@@ -210,6 +215,11 @@ class _Service:
 
     def _ignore(self, label: str, reason: str) -> None:
         self._project.ignore((*self._path, "labels", label), reason)
+
+
+def _check_paths(text: str) -> None:
+    if not all(path.strip().startswith("/") for path in text.split(",")):
+        raise ValueError(f"expected absolute paths separated by commas, found {text!r}")
 
 
 def _parse_schedule(text: str) -> cron.Schedule:

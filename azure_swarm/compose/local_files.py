@@ -15,7 +15,7 @@ import pathlib
 import posixpath
 import re
 import stat
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from azure_swarm import user_files
@@ -28,6 +28,7 @@ from azure_swarm.compose import (
     model,
     sections,
 )
+from azure_swarm.engine_api import ApiObject, mounts
 
 _MOST_FILES = 50
 _NAME_LENGTH = 12
@@ -36,14 +37,18 @@ _PRIVATE_KEY = re.compile(rb"^-----BEGIN [A-Z0-9 ]*PRIVATE KEY", re.MULTILINE)
 _ADD_READ_ONLY = "add :ro (read_only: true in the long form)"
 
 
-def attach(project: model.Project) -> None:
+def attach(
+    project: model.Project,
+    deployed: data_folders.Deployed = lambda _name: (),
+) -> None:
     """Replace the mounts of local files by configs, and of folders for data by volumes.
 
     Refuse files that cannot travel as configs, and builds whose files are missing.
-    Warn of folders that the nodes must have, and of private files that builds get.
+    Warn of folders that the nodes must have, and of private files that builds get. A mount
+    that is already `deployed` keeps its meaning.
     """
     data_folders.warn_of_host_folders(project)
-    data = data_folders.declare_volumes(project)
+    data = data_folders.declare_volumes(project, deployed)
 
     for name, service in project.services.items():
         if "build" in service:
@@ -61,16 +66,18 @@ def attach(project: model.Project) -> None:
                 raise project.refuse(("services", name, "build", "context"), text)
 
         volumes = []
+        specs = deployed(f"{project.stack}_{name}")
         for index, volume in enumerate(service.get("volumes", [])):
             if not isinstance(volume.get("source"), model.LocalPath):
                 volumes.append(volume)
                 continue
             path = ("services", name, "volumes", index)
             try:
-                volumes += _replace_mount(project, path, service, volume, data)
+                volumes += _replace_mount(project, path, service, volume, data, specs)
             except errors.Refusal as refusal:
                 raise project.refuse(path, refusal.text) from refusal
         service["volumes"] = volumes
+    data_folders.keep_owners(project, data.values(), deployed)
     dockerignore.warn_of_private_files(project)
 
     for key, volume in project.volumes.items():
@@ -89,6 +96,7 @@ def _replace_mount(
     service: dict[str, Any],
     volume: dict[str, Any],
     data: Mapping[pathlib.Path, str],
+    deployed: Sequence[ApiObject],
 ) -> list[dict[str, Any]]:
     """Add a mount's files to a service's configs; return the volumes that remain.
 
@@ -123,8 +131,16 @@ def _replace_mount(
         )
 
     is_file = stored.exists(source)
+    # Making a deployed tmpfs read-only would restart the tasks, and so discard their files.
+    is_writable = any(_has_writable_tmpfs(spec, volume["target"]) for spec in deployed)
     if not is_file:
-        _check_folder(project, path, volume)
+        _refuse_writable_folder(volume)
+        if is_writable and local_folders.is_empty(source):
+            reason = (
+                "is an empty folder in memory, and what the container writes there "
+                "is lost when the task ends; use a named volume for data"
+            )
+            project.warn(path, reason)
     elif not volume.get("read_only"):
         reason = (
             "is mounted read-only, since the nodes only get a copy of the file; "
@@ -154,35 +170,28 @@ def _replace_mount(
 
     if is_file:
         return []
-    return [{"type": "tmpfs", "target": volume["target"], "place": volume["place"]}]
+    folder = {"type": "tmpfs", "target": volume["target"], "place": volume["place"]}
+    return [folder | {"read_only": not is_writable}]
 
 
-def _check_folder(
-    project: model.Project,
-    path: errors.Path,
-    volume: dict[str, Any],
-) -> None:
-    """Refuse a folder that is to be written to, and warn of one that seems to be."""
+def _has_writable_tmpfs(spec: ApiObject, target: str) -> bool:
+    mount = mounts.index(spec).get(posixpath.normpath(target), {})
+    return mount.get("Type") == "tmpfs" and not mount.get("ReadOnly")
+
+
+def _refuse_writable_folder(volume: dict[str, Any]) -> None:
+    if volume.get("read_only"):
+        return
     folder = pathlib.Path(volume["source"])
-    is_empty = local_folders.is_empty(folder)
-
-    if not volume.get("read_only"):
-        if is_empty:
-            raise errors.Refusal(
-                "must be a named volume, since the nodes cannot write to this "
-                f"machine; got the empty folder {folder}."
-            )
+    if local_folders.is_empty(folder):
         raise errors.Refusal(
-            f"must be read-only, since the nodes only get a copy of {folder}; "
-            f"use a named volume for data, or else {_ADD_READ_ONLY}."
+            "must be a named volume, since the nodes cannot write to this "
+            f"machine; got the empty folder {folder}."
         )
-    if is_empty:
-        # The mount stays writable: a change would restart tasks, and so lose that data.
-        reason = (
-            "is an empty folder in memory, and what the container writes there "
-            "is lost when the task ends; use a named volume for data"
-        )
-        project.warn(path, reason)
+    raise errors.Refusal(
+        f"must be read-only, since the nodes only get a copy of {folder}; "
+        f"use a named volume for data, or else {_ADD_READ_ONLY}."
+    )
 
 
 def _list_files(

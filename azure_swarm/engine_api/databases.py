@@ -2,8 +2,9 @@
 
 import contextlib
 import re
+from collections.abc import Iterator
 
-from azure_swarm.engine_api import ApiObject, Service, automation, names
+from azure_swarm.engine_api import ApiObject, Service, automation, mounts, names
 
 LABEL = "azure-swarm.database"
 """The deploy label that says whether a service is a database: true or false."""
@@ -47,6 +48,45 @@ _HEALTH_COMMAND = re.compile(
     r"\b(pg_isready|mysqladmin|mariadb-admin|mongosh|(redis|valkey)-cli"
     r"|rabbitmq-diagnostics|cqlsh|etcdctl|sqlcmd)\b"
 )
+# These are commonly used without persistence.
+_IN_MEMORY = re.compile(r"(^|/)(memcached|redis|valkey|nats|eclipse-mosquitto)$")
+_POSTGRES = "/var/lib/postgresql"
+_OFFICIAL_VOLUMES = {
+    "library/mariadb": ["/var/lib/mysql"],
+    "library/mongo": ["/data/configdb", "/data/db"],
+    "library/mysql": ["/var/lib/mysql"],
+    "library/postgres": [_POSTGRES],
+    "library/rabbitmq": ["/var/lib/rabbitmq"],
+}
+
+
+def list_usual_volumes(image: str) -> list[str]:
+    """List the `VOLUME` paths of an official database image, for use when it cannot be read."""
+    server, repository, tag = names.split_reference(image.partition("@")[0])
+    paths = _OFFICIAL_VOLUMES.get(repository, []) if server == names.DOCKER_HUB else []
+    # PostgreSQL 18 moved its volume up by one level.
+    if paths == [_POSTGRES] and re.match(r"(9|1[0-7])\b", tag):
+        return [f"{_POSTGRES}/data"]
+    return paths
+
+
+def list_storage_risks(spec: ApiObject) -> Iterator[str]:
+    """List warnings about a database's mounts, as sentence fragments after the service's name."""
+    service = Service(spec)
+    _, repository, _ = names.split_reference(service.image)
+    is_persistent = _IMAGE.search(repository) and not _IN_MEMORY.search(repository)
+    if is_persistent and not service.mounts and not service.may_end:
+        yield (
+            "runs a database without a volume, so it loses its data at every restart. "
+            "Mount a named volume at its data directory before you store data in it."
+        )
+    has_pgdata = any(entry.startswith("PGDATA=") for entry in service.environment)
+    is_recent = list_usual_volumes(service.image) == [_POSTGRES]
+    if is_recent and not has_pgdata and f"{_POSTGRES}/data" in mounts.index(spec):
+        yield (
+            f"mounts {_POSTGRES}/data, but from version 18, PostgreSQL stores its data "
+            f"elsewhere in {_POSTGRES} and does not start with that mount."
+        )
 
 
 def find_kind(spec: ApiObject, published: int, target: int) -> str | None:

@@ -12,6 +12,8 @@ from azure_swarm.engine_api import ApiObject, Service, constraints, disk
 
 STORAGE_LABEL = "storage"
 """The label of the host that is to have the disk for volumes."""
+EPHEMERAL_LABEL = "azure-swarm.ephemeral"
+"""The deploy label that lists, separated by commas, the container paths with disposable files."""
 
 # Every host has these paths of its own. Their content belongs to the host, or is gone
 # after a restart anyway.
@@ -99,7 +101,7 @@ def list_homes(spec: ApiObject) -> list[Home]:
     A volume counts even if this service only reads it.
     """
     return [
-        _find_home(spec, mount)
+        find_home(spec, mount)
         for mount in Service(spec).mounts
         if mount.get("Type") == "volume" or not mount.get("ReadOnly")
     ]
@@ -135,7 +137,8 @@ def list_at_risk(spec: ApiObject) -> list[Home]:
     return [home for home in list_homes(spec) if home.advice]
 
 
-def _find_home(spec: ApiObject, mount: ApiObject) -> Home:
+def find_home(spec: ApiObject, mount: ApiObject) -> Home:
+    """Return where one mount of a ServiceSpec stores its data."""
     target = str(mount.get("Target") or "")
     name = str(mount.get("Source") or "")
     driver, options = disk.get_driver(mount)
@@ -159,7 +162,10 @@ def _find_home(spec: ApiObject, mount: ApiObject) -> Home:
     if not name:
         if is_cache(target):
             return Home(target, "", Kind.NOWHERE, "it is a cache")
-        return Home(target, "", Kind.NOWHERE, "it has no name", "give it a name")
+        if is_ephemeral(spec, target):
+            return Home(target, "", Kind.NOWHERE, f"{EPHEMERAL_LABEL} lists it")
+        advice = "mount a named volume at that path"
+        return Home(target, "", Kind.NOWHERE, "it is an anonymous volume", advice)
 
     device = str(options.get("device", ""))
     if device and not device.startswith("/dev/"):
@@ -202,7 +208,7 @@ def is_tied_to_storage(spec: ApiObject) -> bool:
 def list_written(spec: ApiObject) -> list[str]:
     """List the volumes and folders, on the disk or on hosts, that a service writes to."""
     mounts = Service(spec).mounts
-    written = [_find_home(spec, mount) for mount in mounts if not mount.get("ReadOnly")]
+    written = [find_home(spec, mount) for mount in mounts if not mount.get("ReadOnly")]
     return [home.data for home in written if home.kind in (Kind.DISK, Kind.HOST)]
 
 
@@ -210,6 +216,18 @@ def is_cache(target: str) -> bool:
     """True if a path in a container is that of a cache, such as /app/node_modules."""
     parts = posixpath.normpath(target).split("/")
     return parts[-1] in _BUILT or not _CACHES.isdisjoint(parts)
+
+
+def is_ephemeral(spec: ApiObject, target: str) -> bool:
+    """True if a service's label declares the files at a container path disposable."""
+    listed = str(Service(spec).labels.get(EPHEMERAL_LABEL, "")).split(",")
+    paths = [posixpath.normpath(path.strip()) for path in listed if path]
+    return posixpath.normpath(target) in paths
+
+
+def advise_ephemeral(target: str) -> str:
+    """Return the instruction to declare the files at a container path disposable."""
+    return f"add '{EPHEMERAL_LABEL}: {target}' to the service's deploy.labels"
 
 
 def find_folder(mount: ApiObject) -> str:

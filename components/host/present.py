@@ -12,7 +12,7 @@ from typing import Any
 from azure_swarm import ssh
 from azure_swarm.boot import host_names
 from azure_swarm.components import last_update
-from azure_swarm.engine_api import Service
+from azure_swarm.engine_api import Service, mounts
 
 _AUTHORITY = "swarm:index:SshAuthority"
 _BALANCER = "azure-native:network:LoadBalancer"
@@ -95,6 +95,14 @@ def list_specs(name: str) -> list[Mapping[str, Any]]:
     """List the deployed specs of the named service, one for each cluster that runs it."""
     specs = [state.get("spec", {}) for state in last_update.find_states(_SERVICE, name)]
     return [spec for spec in specs if Service(spec).is_readable]
+
+
+def index_mounts(name: str) -> dict[str, Mapping[str, Any]]:
+    """Return the deployed mounts of the named service, by container path."""
+    by_path: dict[str, Mapping[str, Any]] = {}
+    for spec in list_specs(name):
+        by_path |= mounts.index(spec)
+    return by_path
 
 
 def list_balancing_rules(name: str) -> list[str]:

@@ -2,6 +2,7 @@
 
 import dataclasses
 from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
 
 import pulumi
 
@@ -13,6 +14,7 @@ from azure_swarm.components.swarm import (
     addresses,
     compose_stack,
     env_values,
+    image_volumes,
     placement,
     schedules,
     secret_values,
@@ -22,7 +24,7 @@ from azure_swarm.components.swarm import (
 )
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import env_sources, stand_ins
-from azure_swarm.engine_api import Service
+from azure_swarm.engine_api import Service, databases, mounts
 
 _READY_LABEL = "azure-swarm.ready"
 _LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
@@ -58,6 +60,16 @@ class Applications:
                     paths[port.published] = labels[_READY_LABEL]
         return paths
 
+    def collect_mounts(self) -> dict[str, Any]:
+        """Return the input `mounts` of a `SwarmCluster`."""
+        by_service = {}
+        for model in self.models.values():
+            for spec in model.services.values():
+                by_service[spec["Name"]] = secret_values.hide(
+                    mounts.extract(spec), model.outputs
+                )
+        return by_service
+
     def check_fit(self, network: options.NetworkOptions) -> None:
         """Refuse services that can never run on these hosts, and warn of risks."""
         hosts = volume_disk.label_host(self.plan)
@@ -69,7 +81,10 @@ class Applications:
         warnings += addresses.list_warnings(self.models, hosts, subnet_size)
         for name, model in self.models.items():
             for service, spec in model.services.items():
-                for risk in storage.list_warnings(spec, self.missing_disk):
+                paths = model.image_volumes.by_service.get(service, ())
+                complete = mounts.add_image_volumes(spec, paths)
+                risks = list(storage.list_warnings(complete, self.missing_disk))
+                for risk in [*risks, *databases.list_storage_risks(complete)]:
                     warnings.append(
                         f"ComposeStack '{name}': service '{service}' {risk}"
                     )
@@ -120,6 +135,7 @@ def read(
     disk_name: str = "volumes",
     env_files: Mapping[str, str] | None = None,
     defaults_version: int = defaults.OLDEST,
+    registries: image_volumes.Access | None = None,
 ) -> Applications:
     """Read each application's compose file and convert it to specs for the planned hosts."""
     stored = env_sources.StoredFiles(env_files)
@@ -141,7 +157,9 @@ def read(
             env_values.report_unread(project)
             projects.append(project)
 
-        applications = _convert(projects, plan, hosts, site_options, disk_name)
+        applications = _convert(
+            projects, plan, hosts, site_options, disk_name, registries
+        )
         if env_values.is_deploying_to_azure():
             for warning in untracked_files.check(projects, rules):
                 pulumi.warn(warning)
@@ -164,6 +182,7 @@ def _convert(
     hosts: options.HostOptions,
     site_options: built_in.SiteOptions | None,
     disk_name: str,
+    registries: image_volumes.Access | None,
 ) -> Applications:
     """Convert loaded compose projects to swarm specs, and plan proxy routes and the data disk."""
     engine = images.find_engine(hosts.host_image, hosts.docker_version)
@@ -178,7 +197,9 @@ def _convert(
     has_cronjob = schedules.has_cronjob(projects)
     for project in projects:
         project.has_cronjob = has_cronjob
-        files[project.stack] = compose_stack.convert_project(project, engine)
+        files[project.stack] = compose_stack.convert_project(
+            project, engine, registries
+        )
 
     models = {name: file.model for name, file in files.items()}
     schedules.explain_cronjob(projects, models)

@@ -12,9 +12,11 @@ import pulumi
 
 from azure_swarm import compose, failures
 from azure_swarm.components import inputs, validators
+from azure_swarm.components.host import present
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import (
     env_values,
+    image_volumes,
     missing_files,
     release_record,
     schedules,
@@ -23,6 +25,7 @@ from azure_swarm.components.swarm import (
     storage,
     swarm_cluster,
     upgrades,
+    volume_names,
 )
 from azure_swarm.compose import env_sources, secret_texts
 from azure_swarm.engine_api import ApiObject, Service, comparison, disk
@@ -180,7 +183,11 @@ def load_project(
         raise inputs.ComponentError(message) from error
 
 
-def convert_project(project: compose.Project, engine: int | None) -> ComposeFiles:
+def convert_project(
+    project: compose.Project,
+    engine: int | None,
+    access: image_volumes.Access | None = None,
+) -> ComposeFiles:
     """Convert a loaded compose project to swarm specs and validate them.
 
     This is the second step of `read_compose_files`.
@@ -188,11 +195,15 @@ def convert_project(project: compose.Project, engine: int | None) -> ComposeFile
     name = project.stack
     owner = f"ComposeStack '{name}'"
     try:
-        compose.attach_local_files(project)
+        compose.attach_local_files(project, present.list_specs)
         model = compose.convert(project, engine)
     except compose.ComposeError as error:
         raise inputs.ComponentError(f"{owner}: {error}") from error
-    storage.name_volumes(model)
+    if name not in record.BUILT_IN:
+        image_volumes.read(model, access or image_volumes.Access())
+    for service, reason in volume_names.assign(model):
+        path = ("services", service)
+        model.warnings.append(compose.Notice.at(*project.locate(path), path, reason))
     missing_files.refuse_losses(project, model)
     with inputs.Checks(owner) as checks:
         for port in model.published:
@@ -358,6 +369,8 @@ class ComposeStack(pulumi.ComponentResource):
             pulumi.info(model.reading, self)
         for notice in model.warnings:
             pulumi.warn(str(notice), self)
+        if unchecked := model.image_volumes.unchecked:
+            pulumi.info(image_volumes.describe_unchecked(unchecked), self)
 
         self._images = service_images.ServiceImages(self, args)
         networks = args.get("networks", {})
@@ -428,6 +441,7 @@ class ComposeStack(pulumi.ComponentResource):
             {
                 "services": sorted(self.services),
                 "readings": readings,
+                image_volumes.OUTPUT: image_volumes.make_record(model),
                 missing_files.OUTPUT: pulumi.Output.from_input(env_entries),
             }
         )

@@ -4,52 +4,14 @@ A service that is already deployed keeps its data: these rules leave its volumes
 last update put them.
 """
 
-import hashlib
-import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.components.host import present
-from azure_swarm.engine_api import ApiObject, Service, disk, homes, names
+from azure_swarm.engine_api import ApiObject, Service, disk, homes
 
 _ORDERED = ("UpdateConfig", "RollbackConfig")
-
-
-def name_volumes(model: compose.StackSpec) -> None:
-    """Turn the anonymous volumes of single-task services into named volumes, except caches.
-
-    Swarm would create a new anonymous volume for each task, whereas Docker Compose reuses
-    it.
-    """
-    for spec in model.services.values():
-        deployed = {}
-        for last in present.list_specs(spec["Name"]):
-            for mount in Service(last).mounts:
-                deployed[mount.get("Target")] = mount.get("Source") or ""
-
-        for mount in Service(spec).mounts:
-            if mount["Type"] != "volume" or mount.get("Source"):
-                continue
-            target = mount["Target"]
-            name = _make_name(spec["Name"], target)
-            if deployed.get(target) in ("", name):
-                is_named = deployed[target] == name
-            else:
-                is_named = Service(spec).is_single and not homes.is_cache(target)
-            if is_named:
-                stack = names.get_stack(spec["Labels"])
-                mount["Source"] = name
-                mount["VolumeOptions"] = {"Labels": {names.STACK_LABEL: stack}}
-
-
-def _make_name(service: str, target: str) -> str:
-    """Return a volume name, such as shop_db.var.lib.mysql, unique to a service's mount path."""
-    parts = [part for part in target.split("/") if part]
-    words = [re.sub(r"[^\w-]", "-", part, flags=re.ASCII) for part in parts]
-    if words != parts:
-        words.append(hashlib.sha256(target.encode()).hexdigest()[:8])
-    return ".".join([service, *words])
 
 
 def stop_first(spec: dict[str, Any]) -> bool:

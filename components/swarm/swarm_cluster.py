@@ -180,6 +180,12 @@ class SwarmClusterArgs(SwarmInputs):
     """
     moving_volumes: NotRequired[Sequence[str]]
     """The volumes on the data disk, which moves to a replacement host; default none."""
+    mounts: NotRequired[Mapping[str, Any]]
+    """A ServiceSpec with the mounts of each service, by name; default none.
+
+    With this input, `up` copies a container path's files to its new volume. Without it, such
+    a change is refused.
+    """
     labels: NotRequired[Mapping[str, Labels]]
     """Node labels, keyed by host name; default none.
 
@@ -320,6 +326,8 @@ class SwarmCluster(pulumi.ComponentResource):
         swarm_args["nodes"] = nodes
         if args.get("moving_volumes"):
             swarm_args["moving_volumes"] = list(args["moving_volumes"])
+        if args.get("mounts"):
+            swarm_args["mounts"] = dict(args["mounts"])
         if "address_pool" in args:
             swarm_args["default_address_pools"] = [args["address_pool"]]
         swarm_args["subnet_size"] = args.get("subnet_size")

@@ -10,7 +10,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain, provider, server
 from azure_swarm.providers.swarm import options
 from azure_swarm.providers.swarm.services import images
-from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.providers.swarm.transport import image_configs, resource_manager
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
@@ -194,7 +194,10 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
         configure=connections.configure,
         complete=keep_addresses,
         remember=connections.remember,
-        invoke={"swarm:index:inspectImage": inspect_image},
+        invoke={
+            "swarm:index:inspectImage": inspect_image,
+            "swarm:index:listImageVolumes": image_configs.list_volumes,
+        },
         close=connections.close,
         adopts=True,
     )

@@ -466,6 +466,9 @@ class SwarmArgs(TypedDict):
     nodes: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
     """The `Role` and `Labels` of every node (Docker Engine API NodeSpec), keyed by host name. If set, an update that
     would separate a service from its volumes is rejected before any node changes."""
+    mounts: NotRequired[pulumi.Input[Mapping[str, Any] | None]]
+    """The wanted mounts, as a partial ServiceSpec for each service name. They are checked for data loss before any node
+    or service changes, and `AttachedDisk` copies a path's files to its new volume."""
     moving_volumes: NotRequired[pulumi.Input[Sequence[Any] | None]]
     """The volumes that an `AttachedDisk` moves between hosts together with their services."""
     autolock: NotRequired[pulumi.Input[bool | None]]

@@ -32,6 +32,7 @@ from azure_swarm.engine_api import (
     judgement,
     platforms,
 )
+from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import moves, quorum, successors
 from azure_swarm.providers.swarm.services import convergence, revival
@@ -45,7 +46,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     ignore_missing,
 )
-from azure_swarm.providers.swarm.volumes import copies, data_loss
+from azure_swarm.providers.swarm.volumes import anonymous_volumes, copies, data_loss
 
 _MARGIN_SECONDS = 30
 
@@ -102,9 +103,16 @@ async def refuse_lost_data(
     For nodes that leave the swarm, the swarm resource has already run this check, for all nodes
     together and before any node changes.
     """
-    losses = list(data_loss.judge_drain(await copies.read_swarm(client), node_id))
+    facts = await copies.read_swarm(client)
+    losses = list(data_loss.judge_drain(facts, node_id))
+    hosts = [read_hostname(node) for node in facts.nodes if node["ID"] == node_id]
+    volumes = await anonymous_volumes.list_guarded(client, facts, facts.services)
+    discarded = [volume for volume in volumes if volume.host in hosts]
     try:
         data_loss.refuse(losses, client.options.allow_data_loss, warn)
+        await anonymous_volumes.refuse_loss(
+            client, discarded, "draining its host", warn
+        )
     except kit.ResourceError as error:
         raise quorum.Refused(str(error)) from error
 

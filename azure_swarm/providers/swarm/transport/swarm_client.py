@@ -64,6 +64,8 @@ class SwarmClient:
         self.retired: dict[str, str] = {}
         # The hosts that the program declares. Empty if the program does not run, as in `destroy`.
         self.planned_hosts: Sequence[str] = ()
+        # The mounts that the program declares, as partial ServiceSpecs by service name.
+        self.planned_mounts: Mapping[str, ApiObject] = {}
         # The hosts that this run will delete. Data must not be moved to them.
         self.leaving: frozenset[str] = frozenset()
         # Held while a service stops other services to take over their data.

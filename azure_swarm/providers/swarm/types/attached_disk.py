@@ -171,7 +171,12 @@ def _warn_of_new_names(context: kit.Context, state: Plain, inputs: Plain) -> Non
     """Warn if an update both removes and adds volumes, as when an application is renamed."""
     before = disk.collect_volumes(state["services"])
     after = disk.collect_volumes(inputs["services"])
-    gone = sorted(before - after)
+    # The mounts of the remaining services are guarded by path.
+    remaining = state["services"].keys() & inputs["services"].keys()
+    guarded = disk.collect_volumes(
+        {name: state["services"][name] for name in remaining}
+    )
+    gone = sorted(before - after - guarded)
     new = sorted(after - before)
     if gone and new:
         context.warn(

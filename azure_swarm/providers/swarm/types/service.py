@@ -216,8 +216,14 @@ class Service(kit.ResourceType):
                 _find_live_spec(client, resource_id),
                 client.read_shared("/nodes", math.inf),
             )
-            # An unknown value in the spec causes an update anyway.
             spec = inputs["spec"]
+            if views.Service(spec).mode not in ("", views.Service(state["spec"]).mode):
+                # The replacement deletes the service before any other check runs.
+                planned = client.planned_mounts
+                await service_data.check_paths(
+                    client, context, state["name"], spec, planned
+                )
+            # An unknown value in the spec causes an update anyway.
             if live is None or kit.contains_unknown(spec):
                 return {}
             moved = await self._images.has_moved(client, inputs, live)
@@ -285,7 +291,8 @@ class Service(kit.ResourceType):
             await schedules.warn_of_cronjob(client, context, inputs)
             live = existing["Spec"] if existing else None
             resolved = await self._resolve(context, client, inputs, spec, live)
-            await service_data.check(client, context, inputs, resolved)
+            wanted = names.replace_references(resolved, ids)
+            await service_data.check(client, context, inputs, wanted)
             if existing is None or live is None:
                 return None
 
@@ -299,7 +306,6 @@ class Service(kit.ResourceType):
                 )
                 return None
 
-            wanted = names.replace_references(resolved, ids)
             changed = changes.list_changes(wanted, live)
             # To Pulumi an adoption is a create without a diff, and with `--diff` it
             # only shows warnings and errors.
@@ -327,12 +333,13 @@ class Service(kit.ResourceType):
 
         async def read(client: SwarmClient) -> str:
             """Return the image that the service will have; empty if it is unknown."""
-            await self._find_ids(client, inputs)
+            ids = await self._find_ids(client, inputs)
             await self._warn_of_moves(client, context, inputs)
             service_id = state["serviceId"]
             live = await _find_live_spec(client, service_id)
             spec = await self._resolve(context, client, inputs, inputs["spec"], live)
-            await service_data.check(client, context, inputs, spec)
+            wanted = names.replace_references(spec, ids)
+            await service_data.check(client, context, inputs, wanted)
             _warn_of_kept_volumes(context, inputs, live)
             await schedules.warn_of_cronjob(client, context, inputs)
             await schedules.warn_of_run(client, context, inputs, service_id)
@@ -433,6 +440,9 @@ class Service(kit.ResourceType):
                     "program already."
                 )
             # Swarm cannot change the mode of a service.
+            await service_data.check_paths(
+                self._client.get(), context, inputs["name"], inputs["spec"]
+            )
             await self.delete(context, service["ID"], inputs)
             service = None
 
@@ -542,6 +552,7 @@ class Service(kit.ResourceType):
             await ports.release(client, moves)
         service_id = await self._write(context, inputs, spec, service, moves)
         await service_data.pin(client, service_id, inputs["spec"])
+        await service_data.warn_of_anonymous(client, context, service_id)
         return service_id
 
     async def _write(

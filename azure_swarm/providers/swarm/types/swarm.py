@@ -20,7 +20,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClientSource,
 )
 from azure_swarm.providers.swarm.types import ingress
-from azure_swarm.providers.swarm.volumes import node_data
+from azure_swarm.providers.swarm.volumes import mount_changes, node_data
 
 _HISTORY = 5
 _HOUR = 3_600 * 10**9
@@ -58,6 +58,12 @@ class Swarm(kit.ResourceType):
             "The `Role` and `Labels` of every node (Docker Engine API NodeSpec), keyed by "
             "host name. If set, an update that would separate a service from its volumes is "
             "rejected before any node changes.",
+        ),
+        "mounts": kit.Property(
+            "object",
+            "The wanted mounts, as a partial ServiceSpec for each service name. They are "
+            "checked for data loss before any node or service changes, and `AttachedDisk` "
+            "copies a path's files to its new volume.",
         ),
         "movingVolumes": kit.Property(
             "array",
@@ -138,7 +144,10 @@ class Swarm(kit.ResourceType):
         if client is not None:
             client.remember(state.get("addressBook", []), state.get("swarmId", ""))
             client.planned_hosts = _list_hosts(inputs)
-        return super().diff(state, inputs)
+            client.planned_mounts = _read_mounts(inputs)
+        # `find_drift` compares the mounts with the live services instead.
+        apart = {"mounts": None}
+        return super().diff(state | apart, inputs | apart)
 
     async def find_drift(
         self,
@@ -151,8 +160,13 @@ class Swarm(kit.ResourceType):
 
         `update` repairs a locked manager, an unlock key that is missing from the state, and
         a node whose VM no longer exists. A lost quorum is also reported. So are hosts that
-        a failed `up` should have deleted, so that they are checked for data loss.
+        a failed `up` should have deleted, and changed mounts, so that they are checked for
+        data loss.
         """
+
+        async def changes_mounts(client: SwarmClient) -> bool:
+            services = await client.request("GET", "/services") or []
+            return bool(mount_changes.list_affected(services, client.planned_mounts))
 
         async def needs_repair(client: SwarmClient) -> bool:
             listed = await client.read_shared("/nodes", math.inf)
@@ -190,6 +204,9 @@ class Swarm(kit.ResourceType):
         lost_quorum = found is None and client is not None and client.lacks_leader
         if found or lost_quorum:
             return {"addressBook": kit.Change(kit.ChangeKind.UPDATE)}
+        is_readable = found is not None and "mounts" in inputs
+        if is_readable and await self._client.try_read(changes_mounts):
+            return {"mounts": kit.Change(kit.ChangeKind.UPDATE)}
         return {}
 
     def predict_update(self, state: Plain, inputs: Plain) -> Plain:
@@ -417,13 +434,20 @@ async def _check_change(
     if state is not None:
         before = state.get("nodes") or wanted
     moving = inputs.get("movingVolumes") or ()
-    client.leaving = await node_data.check_change(
+    client.planned_mounts = _read_mounts(inputs)
+    client.leaving = await node_data.check_plan(
         client,
         before,
         wanted,
         moving,
         context.warn,
     )
+
+
+def _read_mounts(inputs: Plain) -> Plain:
+    """Return the input `mounts`, or no mounts if a preview does not know all of them."""
+    wanted = inputs.get("mounts") or {}
+    return {} if kit.contains_unknown(wanted) else wanted
 
 
 def _read_fixed(swarm: Plain) -> Plain:

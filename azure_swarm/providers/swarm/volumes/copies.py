@@ -81,13 +81,21 @@ class Facts:
         hosts = [host for service in services for host in self.list_used(service)]
         return list(dict.fromkeys(hosts))
 
+    def list_running(self, service: ApiObject) -> list[str]:
+        """List the hosts where a service's tasks run, or are about to."""
+        own = self._tasks_by_service[service["ID"]]
+        return self._list_hosts(judgement.list_alive(own, self.nodes))
+
+    def is_finished(self, service: ApiObject) -> bool:
+        """True if a service is a one-off job that has ended."""
+        own = self._tasks_by_service[service["ID"]]
+        return judgement.runs_once(service, own) and not self.list_running(service)
+
     def list_used(self, service: ApiObject) -> list[str]:
         """List the hosts where a service runs, or else where it ran last."""
-        own = self._tasks_by_service[service["ID"]]
-        alive = self._list_hosts(judgement.list_alive(own, self.nodes))
-        if alive:
-            return alive
-        earlier = self._list_hosts(own)
+        if running := self.list_running(service):
+            return running
+        earlier = self._list_hosts(self._tasks_by_service[service["ID"]])
         # Swarm does not keep the most recent tasks of a paused service.
         if earlier and not disk.is_paused(service["Spec"]):
             return earlier[-1:]

@@ -6,7 +6,7 @@ exempt from both rules.
 
 Host-local data of global services is ignored, because it is specific to each node: log
 positions, metrics or an agent's state. If such data blocked a node's removal, no host could
-be replaced.
+be replaced. A global service whose constraints select one host is guarded like any other.
 """
 
 import dataclasses
@@ -15,8 +15,9 @@ import re
 import shlex
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
+from azure_swarm import hints
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import ApiObject, Service, constraints, disk, homes
+from azure_swarm.engine_api import ApiObject, Service, constraints, disk, homes, mounts
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.volumes.copies import Facts, list_suitable
@@ -40,6 +41,10 @@ def is_allowed(data: str, allowed: Sequence[str]) -> bool:
     return data in map(posixpath.normpath, allowed)
 
 
+def ignore(_text: str) -> None:
+    """Discard a warning that an earlier check has already shown."""
+
+
 def refuse(
     losses: Sequence[Loss],
     allowed: Sequence[str],
@@ -59,12 +64,29 @@ def refuse(
     lines = []
     for index, loss in enumerate(refused.values(), start=len(allowed)):
         setting = f"'allowDataLoss[{index}]' {shlex.quote(loss.data)}"
+        command = hints.make_pulumi(f"config set --path {setting}")
         lines.append(
-            f'{loss.text}; to accept that, run "pulumi config set --path {setting}", '
+            f'{loss.text}; to accept that, run "{command}", '
             "and remove the setting afterwards."
         )
     if lines:
         raise kit.ResourceError("\n".join(lines))
+
+
+def is_tied_global(spec: ApiObject, nodes: Sequence[ApiObject]) -> bool:
+    """True for a global service whose constraints select exactly one host."""
+    service = Service(spec)
+    selects = any("node.platform." not in text for text in service.constraints)
+    if not service.is_on_every_node or not selects:
+        return False
+    # A host and its replacement count as one.
+    hosts = map(host_names.strip_generation, list_suitable(service.source, nodes))
+    return len(set(hosts)) == 1
+
+
+def has_node_data(spec: ApiObject, nodes: Sequence[ApiObject]) -> bool:
+    """True for a global service whose files are specific to each node."""
+    return Service(spec).is_on_every_node and not is_tied_global(spec, nodes)
 
 
 def _describe_move(name: str, data: str, home: str, places: Sequence[str]) -> Loss:
@@ -87,7 +109,7 @@ def _describe_move(name: str, data: str, home: str, places: Sequence[str]) -> Lo
         # Suggest a volume: unlike a bind mount, it is stored on the data disk, which
         # outlives hosts.
         volume = re.sub(r"[^\w.-]", "-", posixpath.basename(data))
-        text += f" (a volume '{volume}' would move along)"
+        text += f" (to keep the files, mount a named volume '{volume}' instead)"
     return Loss(data, text)
 
 
@@ -153,7 +175,10 @@ def judge_service(
                 f"Service '{name}' leaves the files of volume '{home.data}' behind on "
                 f"{DISK}, since after this change {home.reason}{advice}",
             )
-    if Service(spec).is_on_every_node:
+    had_node_data = service is None or has_node_data(service, facts.nodes)
+    if has_node_data(spec, facts.nodes) or (
+        Service(spec).is_on_every_node and had_node_data
+    ):
         return
 
     places = list_suitable(spec, facts.nodes)
@@ -161,7 +186,10 @@ def judge_service(
     sharing = filter(None, map(facts.find_service, sharers))
     shared = [host for other in sharing for host in facts.list_used(other)]
     for data in homes.list_data(spec, homes.Kind.HOST):
-        if service is not None and all(home.data != data for home in new_homes):
+        is_new = any(home.data == data for home in new_homes)
+        if service is not None and (
+            not is_new or _is_alias(service["Spec"], spec, data)
+        ):
             before = list_suitable(service["Spec"], facts.nodes)
             used = [host for host in facts.list_used(service) if host in before]
             left = [host for host in used if host not in places]
@@ -173,6 +201,20 @@ def judge_service(
             left = [] if found else [host for host in holders if host not in shared]
         if left:
             yield _describe_move(name, data, left[0], staying)
+
+
+def _is_alias(live: ApiObject, spec: ApiObject, data: str) -> bool:
+    """True if a volume or bind mount is a new name for a host folder that the service uses."""
+    for path in mounts.index(spec):
+        old = mounts.locate(live, path)
+        new = mounts.locate(spec, path)
+        if (
+            old.kind is homes.Kind.HOST
+            and old.data != data == new.data
+            and old.is_same(new)
+        ):
+            return True
+    return False
 
 
 def _is_newest_on_disk(facts: Facts, volume: str) -> bool:
@@ -225,13 +267,13 @@ def judge_nodes(
     is deleted.
     """
     leaving = facts.leaving
-    planned = _plan_nodes(facts.nodes, before, after)
+    planned = plan_nodes(facts.nodes, before, after)
     staying = [node for node in planned if read_hostname(node) not in leaving]
     for service in facts.services:
         spec = constraints.pin_copy(service["Spec"], "")
         on_hosts = homes.list_data(spec, homes.Kind.HOST)
         named = facts.list_mounted(service)
-        if Service(spec).is_on_every_node or not named:
+        if not named or has_node_data(spec, facts.nodes):
             continue
 
         places = list_suitable(spec, staying)
@@ -254,10 +296,13 @@ def judge_nodes(
                     "and stays as it is)"
                 )
                 loss = Loss(data, loss.text + remark)
+            elif Service(spec).is_on_every_node:
+                remark = " (to keep the files, first deploy it with 'mode: replicated')"
+                loss = Loss(data, loss.text + remark)
             yield loss
 
 
-def _plan_nodes(
+def plan_nodes(
     nodes: Sequence[ApiObject],
     before: Specs,
     after: Specs,
@@ -333,8 +378,12 @@ def judge_disk(
     facts: Facts,
     services: Mapping[str, Sequence[str]],
     host: str,
+    released: Collection[str] = (),
 ) -> Iterator[Loss]:
-    """Yield the data losses from storing these volumes on the data disk and moving it to `host`."""
+    """Yield the data losses from storing these volumes on the data disk and moving it to `host`.
+
+    `released` lists the volumes and bind mounts whose files are copied to a new volume.
+    """
     for volume in sorted(disk.collect_volumes(services)):
         sources = list_sources(facts, volume)
         if silent := [source for source in sources if source in facts.silent]:
@@ -353,7 +402,7 @@ def judge_disk(
             continue
         # A plain named volume moves with the disk, unless the program has removed it from
         # the service.
-        movable = [*services.get(spec["Name"], ()), *disk.list_volumes(spec)]
+        movable = [*services.get(spec["Name"], ()), *disk.list_volumes(spec), *released]
         left = [used for used in facts.list_used(service) if used != host]
         for data in homes.list_data(spec, homes.Kind.HOST):
             if left and data not in movable:

@@ -22,11 +22,14 @@ from azure_swarm.providers.swarm.transport import resource_manager, waiting
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import (
+    anonymous_volumes,
     copies,
     data_loss,
     disk_services,
     disk_users,
     managed_disk,
+    mount_changes,
+    mount_copies,
     snapshots,
 )
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
@@ -46,6 +49,13 @@ class _Plan:
     """Maps each volume to the host from which it is copied to the data disk."""
     route: Sequence[str]
     """The hosts that the data disk is attached to in turn. It stays on the last host."""
+    transfers: Sequence[mount_changes.Transfer]
+    """The container paths whose files are copied to a new volume."""
+
+    @property
+    def anonymous(self) -> list[anonymous_volumes.Volume]:
+        """The anonymous volumes that must outlive their tasks, so that they can be copied."""
+        return [volume for item in self.transfers for volume in item.anonymous]
 
 
 class DiskMove:
@@ -69,8 +79,13 @@ class DiskMove:
         self._volumes = disk.collect_volumes(self._services)
 
     async def is_complete(self) -> bool:
-        """True if the data disk is on the target host, and no paused service is waiting for it."""
+        """True if the data disk is on the target host, and no service is waiting for it."""
         users = await self._read_users()
+        affected = mount_changes.list_affected(
+            users.services, self._client.planned_mounts
+        )
+        if any(service["Spec"]["Name"] in self._services for service in affected):
+            return False
         return not users.list_waiting() and await self._is_in_place()
 
     async def _read_users(self) -> disk_users.Users:
@@ -98,12 +113,17 @@ class DiskMove:
         """
         plan = await self._plan()
         users = await self._read_users()
+        for transfer in plan.transfers:
+            self._context.warn(transfer.describe())
+        # A copy on the disk's current host does not move the disk.
+        stays = len(plan.route) == 1 and await self._is_in_place()
+        announced = _list_switching(plan.transfers) if stays else set()
         moving = []
         replaced = []
         for service in await disk_services.list_unfinished(self._client, plan.stopping):
             if users.list_given_up(service["Spec"]):
                 replaced.append(service)
-            else:
+            elif service["Spec"]["Name"] not in announced:
                 moving.append(service)
 
         if moving:
@@ -137,7 +157,9 @@ class DiskMove:
             # data found on the disk.
             await self._bring(plan.route[0])
             plan = await self._plan()
-        await disk_services.stop(self._client, self._context, plan.stopping)
+        await disk_services.stop(
+            self._client, self._context, plan.stopping, kept=plan.anonymous
+        )
         if any(map(homes.list_off_disk, specs)):
             late = _choose_sources(await self._gather(), self._volumes)
             if late.keys() - plan.copied.keys():
@@ -146,10 +168,12 @@ class DiskMove:
                 return
 
         uncopied = dict(plan.copied)
+        pending = {transfer.new.data: transfer for transfer in plan.transfers}
         failure = None
         for host in plan.route:
             await self._bring(host)
             try:
+                await self._transfer(host, pending)
                 await self._take(host, uncopied)
             except kit.ResourceError as error:
                 # Raise later, so that the services of the other volumes still restart.
@@ -158,10 +182,16 @@ class DiskMove:
         await self._label(self._host)
         users = await self._read_users()
         stopped = [spec["Name"] for spec in specs if not disk.is_paused(spec)]
+        # Without the copy, these services would start on a host that does not have their files.
+        local = (data_loss.DISK, self._host)
+        stranded = _list_switching(
+            item for item in pending.values() if item.host not in local
+        )
         ready = [
             service
             for service in users.list_waiting(stopped)
             if uncopied.keys().isdisjoint(disk.list_volumes(service["Spec"]))
+            and service["Spec"]["Name"] not in stranded
         ]
         await disk_services.start(self._client, self._context, ready)
         if failure is not None:
@@ -173,13 +203,18 @@ class DiskMove:
         Raises a `ResourceError` now if a step would fail after services have stopped.
         """
         facts = await self._gather()
-        self._refuse_losses(facts, self._context.warn)
+        transfers = await self._check(facts, self._context.warn)
         copied = _choose_sources(facts, self._volumes)
-        route = [*sorted(set(copied.values()) - {self._host}), self._host]
+        sources = {*copied.values(), *(transfer.host for transfer in transfers)}
+        route = [*sorted(sources - {self._host, data_loss.DISK}), self._host]
 
         users = disk_users.Users(facts.services, self._services)
         moves = len(route) > 1 or not await self._is_in_place()
         stopping = users.list_all() if moves else users.list_stopping(copied)
+        switching = filter(
+            None, map(facts.find_service, sorted(_list_switching(transfers)))
+        )
+        stopping += [service for service in switching if service not in stopping]
 
         if moves and self._inputs["diskId"] is not kit.UNKNOWN:
             reason = await self._disk.explain_zone(self._inputs.get("zone", ""))
@@ -191,18 +226,30 @@ class DiskMove:
                     "as storageSource."
                 )
         self._refuse_foreign(facts)
-        await self._refuse_full_disk(facts, copied)
+        await self._refuse_full_disk(facts, copied, transfers)
         if moves or copied:
             await self._refuse_strangers(facts, users.list_all(), route)
-        return _Plan(stopping, copied, route)
+        plan = _Plan(stopping, copied, route, transfers)
+        await disk_services.check_stop(
+            self._client, stopping, data_loss.ignore, plan.anonymous
+        )
+        return plan
 
     async def _gather(self) -> copies.Facts:
         facts = await copies.read_swarm(self._client)
         return await copies.ask_hosts(self._client, facts, self._volumes)
 
-    def _refuse_losses(self, facts: copies.Facts, warn: Callable[[str], None]) -> None:
-        losses = list(data_loss.judge_disk(facts, self._services, self._host))
+    async def _check(
+        self,
+        facts: copies.Facts,
+        warn: Callable[[str], None],
+    ) -> list[mount_changes.Transfer]:
+        """Refuse a move that would lose data, and return the copies that changed mounts need."""
+        transfers = await mount_changes.plan(self._client, facts, data_loss.ignore)
+        released = mount_changes.list_released(transfers, self._client.planned_mounts)
+        losses = list(data_loss.judge_disk(facts, self._services, self._host, released))
         data_loss.refuse(losses, self._client.options.allow_data_loss, warn)
+        return transfers
 
     def _refuse_foreign(self, facts: copies.Facts) -> None:
         """Reject a volume that already exists on a host with a different driver or options.
@@ -225,14 +272,19 @@ class DiskMove:
         self,
         facts: copies.Facts,
         copied: Mapping[str, str],
+        transfers: Sequence[mount_changes.Transfer],
     ) -> None:
         """Raise a `ResourceError` if the volumes to copy exceed the data disk's free capacity."""
-        if not copied:
-            return
-        needed = 0.0
+        kib = {
+            transfer.new.data: transfer.sources[transfer.host].kib
+            for transfer in transfers
+            if transfer.has_files and not transfer.is_copied
+        }
         for volume, host in copied.items():
-            kib = await HostDisk(self._client, host).measure([volume])
-            needed += kib / _KIB_PER_GIB
+            kib[volume] = await HostDisk(self._client, host).measure([volume])
+        if not kib:
+            return
+        needed = sum(kib.values()) / _KIB_PER_GIB
 
         size: int = self._inputs["sizeGib"]
         used = 0.0
@@ -243,7 +295,7 @@ class DiskMove:
         if used + needed > size * _USABLE:
             raise kit.ResourceError(
                 f"storageDiskGib must be at least {math.ceil(used + 2 * needed)}, "
-                f"since there are {needed:.3g} GiB in {', '.join(copied)}; got {size}."
+                f"since there are {needed:.3g} GiB in {', '.join(kib)}; got {size}."
             )
 
     async def _refuse_strangers(
@@ -341,6 +393,22 @@ class DiskMove:
             await waiter.pause(", ".join(users))
         await on_host.release()
 
+    async def _transfer(
+        self, host: str, pending: dict[str, mount_changes.Transfer]
+    ) -> None:
+        """Fill new volumes from a host or the data disk, and remove them from `pending`."""
+        if not pending:
+            return
+        # Plan again, because the writers have stopped and the disk is now readable.
+        facts = await copies.read_swarm(self._client)
+        for transfer in await mount_changes.plan(self._client, facts, data_loss.ignore):
+            volume = transfer.new.data
+            if volume in pending and transfer.host in (host, data_loss.DISK):
+                await mount_copies.perform(
+                    self._client, self._context, host, transfer, facts.services
+                )
+                del pending[volume]
+
     async def _take(self, host: str, uncopied: dict[str, str]) -> None:
         """Copy a host's volumes to the attached data disk, and remove them from `uncopied`.
 
@@ -352,7 +420,7 @@ class DiskMove:
             # Check for data loss again, because the disk's contents may not have been
             # readable until now. The plan has already checked unreachable hosts.
             facts = dataclasses.replace(await self._gather(), silent=frozenset())
-            self._refuse_losses(facts, warn=lambda _text: None)
+            await self._check(facts, data_loss.ignore)
             self._context.progress(f"putting {', '.join(volumes)} on the disk")
             former = await HostDisk(self._client, host).take(volumes)
             for volume in volumes:
@@ -393,6 +461,10 @@ class DiskMove:
             if disk.is_on(node) is not wanted:
                 alter = functools.partial(disk.set_label, wanted=wanted)
                 await self._client.change(f"/nodes/{node['ID']}", alter)
+
+
+def _list_switching(transfers: Iterable[mount_changes.Transfer]) -> set[str]:
+    return {service for transfer in transfers for service in transfer.services}
 
 
 def _choose_sources(facts: copies.Facts, volumes: Iterable[str]) -> dict[str, str]:

@@ -22,6 +22,8 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import changes, convergence
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import anonymous_volumes, copies
+from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
 STOP_SECONDS = 600
 _START_SECONDS = 180
@@ -74,16 +76,21 @@ async def stop(
     context: kit.Context,
     services: Sequence[ApiObject],
     is_meant: Callable[[ApiObject], bool] = lambda _spec: True,
+    kept: Sequence[anonymous_volumes.Volume] = (),
 ) -> None:
     """Pause services until `start` is called, and wait for their tasks to end.
 
     Running jobs are allowed to finish first, because they may need the other services. A
     service may be updated concurrently. In that case, it is paused only if `is_meant` is
     also true for its new spec.
+
+    A pause deletes the tasks' anonymous volumes, except for those in `kept`. It is refused
+    if that would lose data.
     """
 
     def pause(spec: dict[str, Any]) -> None:
         if is_meant(spec):
+            spec.update(anonymous_volumes.mount_by_name(spec, kept))
             disk.pause(spec)
 
     for service in services:
@@ -93,6 +100,9 @@ async def stop(
     services = await list_unfinished(client, services)
     if not services:
         return
+    await check_stop(client, services, context.warn, kept)
+    for volume in kept:
+        await HostDisk(client, volume.host).retain(volume.container, volume.name)
     context.progress(f"waiting for {name(services)} to stop")
     for service in services:
         # Do not pause twice: after a second update, swarm would no longer list a task that
@@ -110,6 +120,19 @@ async def stop(
         if not left:
             return
         await waiter.pause(f"{len(left)} that run")
+
+
+async def check_stop(
+    client: SwarmClient,
+    services: Sequence[ApiObject],
+    warn: Callable[[str], None],
+    kept: Sequence[anonymous_volumes.Volume] = (),
+) -> None:
+    """Refuse to stop services that have files in anonymous volumes other than `kept`."""
+    facts = await copies.read_swarm(client)
+    volumes = await anonymous_volumes.list_guarded(client, facts, services)
+    discarded = [volume for volume in volumes if volume not in kept]
+    await anonymous_volumes.refuse_loss(client, discarded, "stopping the service", warn)
 
 
 def refuse_strangers(

@@ -1,11 +1,36 @@
 """Checks that prevent a host's removal until its data is stored elsewhere."""
 
 import dataclasses
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 
 from azure_swarm.boot import host_names
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-from azure_swarm.providers.swarm.volumes import copies, data_loss
+from azure_swarm.providers.swarm.volumes import (
+    anonymous_volumes,
+    copies,
+    data_loss,
+    mount_changes,
+)
+
+
+async def check_plan(
+    client: SwarmClient,
+    before: data_loss.Specs,
+    after: data_loss.Specs,
+    moving: Collection[str],
+    warn: Callable[[str], None],
+) -> frozenset[str]:
+    """Check the program's mounts and hosts for data loss, and return the hosts that it removes."""
+    facts = await copies.read_swarm(client)
+    transfers = await mount_changes.plan(client, facts, warn)
+    affected = mount_changes.list_affected(facts.services, client.planned_mounts)
+    # Each of these services restarts or is removed.
+    volumes = await anonymous_volumes.list_guarded(client, facts, affected)
+    discarded = [
+        item for item in volumes if not item.is_replaced(client.planned_mounts)
+    ]
+    await anonymous_volumes.refuse_loss(client, discarded, "this update", warn)
+    return await check_change(client, before, after, moving, warn, transfers)
 
 
 async def check_change(
@@ -14,9 +39,11 @@ async def check_change(
     after: data_loss.Specs,
     moving: Collection[str],
     warn: Callable[[str], None],
+    transfers: Sequence[mount_changes.Transfer] = (),
 ) -> frozenset[str]:
     """Check a change of hosts for data loss, and return the hosts that it removes.
 
+    The `moving` volumes and the `transfers` are copied before any host is deleted.
     Raises a `ResourceError` for any loss that `allowDataLoss` does not permit.
     """
     facts = await copies.read_swarm(client)
@@ -24,8 +51,22 @@ async def check_change(
     data = [name for service in facts.services for name in facts.list_mounted(service)]
     facts = await copies.ask_hosts(client, facts, data, leaving)
     facts = dataclasses.replace(facts, leaving=leaving)
-    losses = list(data_loss.judge_nodes(facts, before, after, moving))
+    released = mount_changes.list_released(transfers, client.planned_mounts)
+    losses = list(data_loss.judge_nodes(facts, before, after, {*moving, *released}))
     data_loss.refuse(losses, client.options.allow_data_loss, warn)
+
+    planned = data_loss.plan_nodes(facts.nodes, before, after)
+    discarded = []
+    for service in facts.services:
+        hosts = set(facts.list_running(service))
+        # Swarm stops a task as soon as its node's labels or role no longer suit it.
+        is_evicted = not hosts.issubset(copies.list_suitable(service["Spec"], planned))
+        if is_evicted or hosts & leaving:
+            volumes = await anonymous_volumes.list_guarded(client, facts, [service])
+            discarded += [
+                item for item in volumes if is_evicted or item.name not in released
+            ]
+    await anonymous_volumes.refuse_loss(client, discarded, "this change of hosts", warn)
     return leaving
 
 
@@ -37,4 +78,4 @@ async def check_departure(client: SwarmClient, host: str) -> None:
     """
     planned = client.planned_hosts
     if planned and not host_names.matches_any(host, planned):
-        await check_change(client, {host: {}}, {}, (), warn=lambda _text: None)
+        await check_change(client, {host: {}}, {}, (), data_loss.ignore)

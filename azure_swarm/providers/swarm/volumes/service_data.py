@@ -5,6 +5,7 @@ therefore pinned to that host by a placement constraint, which spec comparisons 
 """
 
 import functools
+import math
 from collections.abc import Collection
 
 from azure_swarm.boot import host_names
@@ -16,12 +17,23 @@ from azure_swarm.engine_api import (
     disk,
     homes,
     judgement,
+    mounts,
     names,
 )
+from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import convergence
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-from azure_swarm.providers.swarm.volumes import copies, data_loss, disk_services
+from azure_swarm.providers.swarm.services import changes, convergence
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    ignore_missing,
+)
+from azure_swarm.providers.swarm.volumes import (
+    anonymous_volumes,
+    copies,
+    data_loss,
+    disk_services,
+    mount_changes,
+)
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
 
@@ -32,8 +44,84 @@ async def check(
     spec: ApiObject,
 ) -> None:
     """Raise a `ResourceError` if a new spec would separate a service from its data."""
+    await check_paths(client, context, inputs["name"], spec, client.planned_mounts)
     if _is_off_disk(spec):
         await _judge(client, context, inputs, spec)
+
+
+async def check_paths(
+    client: SwarmClient,
+    context: kit.Context,
+    name: str,
+    spec: ApiObject,
+    awaiting_copies: Collection[str] = (),
+) -> None:
+    """Raise a `ResourceError` if a new spec would take files away from a container path.
+
+    In a preview, `awaiting_copies` names the services whose mounts `Swarm` has checked.
+    """
+    if kit.contains_unknown([name, Service(spec).mounts]):
+        return
+    facts = await _read_service(client, name)
+    service = facts.find_service(name)
+    if service is None:
+        return
+    if name not in awaiting_copies and not mounts.have_same_sources(service, spec):
+        warn = data_loss.ignore if name in client.planned_mounts else context.warn
+        facts = await copies.read_swarm(client)
+        await mount_changes.refuse_uncopied(client, facts, service, spec, warn)
+
+    if _ends_tasks(spec, service["Spec"]):
+        discarded = [
+            volume
+            for volume in await anonymous_volumes.list_guarded(client, facts, [service])
+            if not volume.is_replaced({name: spec})
+            and not homes.is_ephemeral(spec, volume.path)
+        ]
+        await anonymous_volumes.refuse_loss(
+            client, discarded, "this update", context.warn
+        )
+
+
+def _ends_tasks(spec: ApiObject, live: ApiObject) -> bool:
+    """True if a new spec restarts or removes a service's task, or ends the guard of its files."""
+    wanted = Service(spec)
+    if wanted.mode != Service(live).mode or wanted.tasks.high != 1:
+        return True
+    return changes.restarts_tasks(spec, live)
+
+
+async def _read_service(client: SwarmClient, name: str) -> copies.Facts:
+    """Read the facts about one service, if it existed when this run first listed the services."""
+    for listed in await client.read_shared("/services", math.inf):
+        if listed["Spec"]["Name"] == name:
+            found = await ignore_missing(convergence.read_service(client, listed["ID"]))
+            if found:
+                service, tasks, nodes = found
+                return copies.Facts([service], tasks, nodes)
+    return copies.Facts([], [], [])
+
+
+async def warn_of_anonymous(
+    client: SwarmClient, context: kit.Context, service_id: str
+) -> None:
+    """Warn if a deployed task has an anonymous volume, for example from an unreadable image."""
+    service, tasks, nodes = await convergence.read_service(client, service_id)
+    facts = copies.Facts([service], tasks, nodes)
+    for volume in await anonymous_volumes.list_guarded(client, facts, [service]):
+        context.warn(f"{volume.describe_loss('the next restart').text}.")
+
+
+async def _set_owners(client: SwarmClient, spec: ApiObject) -> None:
+    """Give a service's numeric user its empty volumes, if Docker copies no owner from the image."""
+    owner = mounts.find_owner(Service(spec).container.get("User"))
+    for mount in Service(spec).volumes if owner and disk.follows(spec) else ():
+        is_writable = disk.is_plain(mount) and not mount.get("ReadOnly")
+        if is_writable and mount["VolumeOptions"].get("NoCopy"):
+            for node in filter(disk.is_on, await client.request("GET", "/nodes")):
+                await HostDisk(client, read_hostname(node)).set_owner(
+                    mount["Source"], owner
+                )
 
 
 async def _judge(
@@ -78,6 +166,8 @@ async def prepare(
     data disk. Returns the host to pin the service to, or an empty string if it needs no
     pinning.
     """
+    await check_paths(client, context, inputs["name"], spec)
+    await _set_owners(client, spec)
     if not _is_off_disk(spec):
         return ""
     # Services that share a volume move off the data disk together.
@@ -199,8 +289,11 @@ async def find_drift(
     """True if a service's live placement does not match where its data is stored.
 
     Either the constraint that pins it to a host must change, or it is still tied to the
-    data disk although the desired spec does not use that disk.
+    data disk although the desired spec does not use that disk, or an interrupted `up` has
+    switched it to another volume.
     """
+    if not mounts.have_same_sources(live, spec):
+        return True
     if disk.is_paused(live) or disk.follows(live):
         return not disk.follows(spec)
     pinned = constraints.find_pin(live)

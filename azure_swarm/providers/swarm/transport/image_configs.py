@@ -1,0 +1,89 @@
+"""Reads the `VOLUME` paths of images from this machine, without downloading their layers."""
+
+import asyncio
+import contextlib
+import http.client
+import json
+import os
+import posixpath
+import subprocess
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from azure_swarm.engine_api import names
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import image_registry, tags
+
+_SECONDS = 5
+_FAILURES = (
+    kit.ResourceError,
+    http.client.HTTPException,
+    subprocess.SubprocessError,
+    OSError,
+    LookupError,
+    ValueError,
+)
+
+
+async def list_volumes(arguments: kit.Plain) -> kit.Plain:
+    """Implement the function `listImageVolumes`, which needs no swarm.
+
+    It takes `images`, `accounts` (user:password by server) and `authorities` (CA
+    certificates). It returns the paths by image, and omits images that cannot be read.
+    """
+    accounts = arguments.get("accounts") or {}
+    authorities = arguments.get("authorities") or ()
+    found = {}
+
+    def read(image: str) -> None:
+        config = _ask_registry(image, accounts, authorities)
+        if config is None:
+            config = _ask_local_engine(image)
+        if config is not None:
+            paths = [posixpath.normpath(path) for path in config.get("Volumes") or ()]
+            found[image] = sorted(path for path in paths if path.startswith("/"))
+
+    await asyncio.gather(
+        *(asyncio.to_thread(read, name) for name in arguments["images"])
+    )
+    return found
+
+
+def _ask_registry(
+    image: str,
+    accounts: Mapping[str, str],
+    authorities: Sequence[str],
+) -> Any:
+    """Return an image's container configuration from its registry, or None on any failure."""
+    if os.environ.get(tags.ONLY_MANAGERS):
+        return None
+    server, name, reference = names.split_reference(image)
+    by_server = {names.read_server(key): account for key, account in accounts.items()}
+    user, _, password = by_server.get(server, "").partition(":")
+    login = {"username": user, "password": password} if user else None
+    with contextlib.suppress(*_FAILURES):
+        repository = image_registry.Repository(
+            server, name, login, authorities, _SECONDS
+        )
+        manifest = repository.find_manifest(reference)
+        if manifest and manifest.images:
+            # An image declares the same volumes for each Linux architecture.
+            linux = sorted(
+                key for key in manifest.platforms if key.startswith("linux/")
+            )
+            manifest = repository.find_manifest(manifest.platforms[linux[0]][0])
+        if manifest:
+            with repository.open_blob(manifest.config) as blob:
+                return json.load(blob).get("config") or {}
+    return None
+
+
+def _ask_local_engine(image: str) -> Any:
+    """Return the container configuration of an image on this machine, or None."""
+    command = ["docker", "image", "inspect", "--", image]
+    with contextlib.suppress(*_FAILURES):
+        result = subprocess.run(
+            command, capture_output=True, check=True, timeout=_SECONDS
+        )
+        return json.loads(result.stdout)[0].get("Config") or {}
+    return None

@@ -1,0 +1,361 @@
+"""Guards container paths: a path that has files never becomes empty or older without consent.
+
+If a path gets a new, empty volume on the data disk, its files are copied there. Any other
+change of a path that has files is refused, unless `allowDataLoss` lists the old source.
+"""
+
+import asyncio
+import contextlib
+import dataclasses
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+
+from azure_swarm.engine_api import ApiObject, Service, disk, homes, mounts, names
+from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import anonymous_volumes, copies, data_loss
+from azure_swarm.providers.swarm.volumes.host_disk import Content, HostDisk
+
+Wanted = Mapping[str, ApiObject]
+"""The wanted ServiceSpecs by name, or their `mounts.extract`."""
+# Storage that cannot be inspected is assumed to have files.
+_UNKNOWN = Content(fingerprint="unknown")
+
+
+@dataclasses.dataclass(frozen=True)
+class Transfer:
+    """A switch from one storage location to another, and the files that both locations have."""
+
+    old: mounts.Location
+    new: mounts.Location
+    changes: Sequence[mounts.Change]
+    """The container paths that make this switch."""
+    sources: Mapping[str, Content]
+    """The old location's files, by host or `data_loss.DISK`."""
+    targets: Mapping[str, Content]
+    """The new location's files in the same format, if it is a volume on the data disk."""
+    anonymous: Sequence[anonymous_volumes.Volume]
+    """The old location, if it is the anonymous volume of a running task."""
+
+    @property
+    def services(self) -> set[str]:
+        """The names of the services that make this switch."""
+        return {change.service for change in self.changes}
+
+    @property
+    def host(self) -> str:
+        """The host to copy the files from, or `data_loss.DISK`."""
+        return next(iter(self.sources), data_loss.DISK)
+
+    @property
+    def has_files(self) -> bool:
+        """True unless the old location is known to be empty."""
+        return bool(_drop_empty(self.sources))
+
+    @property
+    def is_copied(self) -> bool:
+        """True if the new volume has exactly the old files, as after an interrupted `up`."""
+        contents = [*self.sources.values(), *self.targets.values()]
+        fingerprints = {content.fingerprint for content in contents}
+        is_on_disk = list(self.targets) == [data_loss.DISK]
+        return self.has_files and is_on_disk and len(fingerprints) == 1
+
+    def describe(self) -> str:
+        """Return a sentence that announces the copy."""
+        change = self.changes[0]
+        return (
+            f"The files at {change.path} are copied from {_describe_source(change)} to "
+            f"volume '{self.new.data}', and the originals are kept. Services that stop "
+            f"for the copy: {', '.join(sorted(self.services))}."
+        )
+
+
+def list_affected(services: Sequence[ApiObject], wanted: Wanted) -> list[ApiObject]:
+    """List the live services whose mounts change, or that a new service may replace."""
+    new = _list_new(services, wanted)
+    applications = set(map(_get_application, new)) - {None}
+
+    def is_affected(spec: ApiObject) -> bool:
+        if spec["Name"] in wanted:
+            return not mounts.have_same_sources(spec, wanted[spec["Name"]])
+        return _get_application(spec) in applications
+
+    return [service for service in services if is_affected(service["Spec"])]
+
+
+async def plan(
+    client: SwarmClient,
+    facts: copies.Facts,
+    warn: Callable[[str], None],
+) -> list[Transfer]:
+    """Return the copies that the program's mounts require, or raise a `ResourceError`."""
+    wanted = client.planned_mounts
+    services = list_affected(facts.services, wanted)
+    planned: dict[str, Transfer] = {}
+    refused = []
+    for transfer in await _observe(client, facts, services, wanted, warn):
+        obstacle = _find_obstacle(facts, transfer, wanted, planned)
+        if not obstacle:
+            # An empty source is copied too, because a task may write when it stops.
+            planned[transfer.new.data] = transfer
+        elif transfer.has_files:
+            refused.append((transfer, obstacle))
+
+    # The only files in the target of a copy are those of an interrupted copy.
+    losses = [
+        _describe_loss(transfer.changes[0], obstacle)
+        for transfer, obstacle in refused
+        if transfer.old.data not in planned
+    ]
+    data_loss.refuse(losses, client.options.allow_data_loss, warn)
+    return list(planned.values())
+
+
+async def refuse_uncopied(
+    client: SwarmClient,
+    facts: copies.Facts,
+    service: ApiObject,
+    spec: ApiObject,
+    warn: Callable[[str], None],
+) -> None:
+    """Refuse a service's new spec if a container path would lose files that nobody copied."""
+    wanted = {Service(service).name: spec}
+    services = list_affected([service], wanted)
+    losses = [
+        _describe_loss(transfer.changes[0], "The files have not been copied")
+        for transfer in await _observe(client, facts, services, wanted, warn)
+        if transfer.has_files
+    ]
+    data_loss.refuse(losses, client.options.allow_data_loss, warn)
+
+
+def list_released(transfers: Sequence[Transfer], wanted: Wanted) -> set[str]:
+    """List the volumes and bind mounts that no service needs once these copies are made."""
+    return {transfer.old.data for transfer in transfers} - _list_sources(wanted)
+
+
+def _find_obstacle(
+    facts: copies.Facts,
+    transfer: Transfer,
+    wanted: Wanted,
+    filled: Collection[str],
+) -> str:
+    """Return why the files cannot be copied, or an empty string if they can.
+
+    `filled` lists the volumes that already receive other files.
+    """
+    volume = transfer.new.data
+    if not transfer.services <= wanted.keys():
+        return (
+            "The service is removed, and a new service has other storage at that path. "
+            f"To rename a service, mount '{transfer.old.data}' in the new service "
+            "(declare a volume with that 'name:')"
+        )
+    if not volume:
+        return "No volume is mounted there after this change"
+    if transfer.new.kind is not homes.Kind.DISK or transfer.new.subpath:
+        return "Files are copied only to a named volume on the data disk at that path"
+    if transfer.host != data_loss.DISK and _UNKNOWN in transfer.sources.values():
+        return "The files cannot be copied, because they are not on a reachable host's disk"
+    if len(transfer.sources) > 1:
+        return f"There are separate files on {' and on '.join(transfer.sources)}"
+
+    is_used = transfer.targets or _list_other_users(facts, transfer)
+    if volume in filled or (is_used and not transfer.is_copied):
+        return (
+            f"Volume '{volume}' has or receives other files. Use a new volume name, "
+            "and 'up' copies the files"
+        )
+    for spec in _list_others(facts, transfer):
+        if transfer.old.data in homes.list_written(spec):
+            return (
+                f"Service '{spec['Name']}' writes to the same files. Make the same change "
+                "in that service, and 'up' copies the files"
+            )
+    return ""
+
+
+def _list_others(facts: copies.Facts, transfer: Transfer) -> list[ApiObject]:
+    """List the specs of the live services that take no part in a transfer."""
+    specs = [service["Spec"] for service in facts.services]
+    return [spec for spec in specs if spec["Name"] not in transfer.services]
+
+
+def _list_other_users(facts: copies.Facts, transfer: Transfer) -> list[ApiObject]:
+    """List the specs of the other services that already mount a transfer's new volume."""
+    others = _list_others(facts, transfer)
+    return [spec for spec in others if transfer.new.data in homes.list_volumes(spec)]
+
+
+def _describe_source(change: mounts.Change) -> str:
+    if mounts.is_anonymous(change.old.data):
+        return "an anonymous volume"
+    return homes.describe_data(change.old.data)
+
+
+def _name_source(change: mounts.Change) -> str:
+    """Return the name of a path's old source in `allowDataLoss`."""
+    if mounts.is_anonymous(change.old.data):
+        return mounts.make_volume_name(change.service, change.path)
+    return change.old.data
+
+
+def _describe_loss(change: mounts.Change, obstacle: str) -> data_loss.Loss:
+    return data_loss.Loss(
+        _name_source(change),
+        f"Service '{change.service}' has files at {change.path}, in "
+        f"{_describe_source(change)}. {obstacle}. As it stands, this change removes the "
+        "files from that path",
+    )
+
+
+async def _observe(
+    client: SwarmClient,
+    facts: copies.Facts,
+    services: Sequence[ApiObject],
+    wanted: Wanted,
+    warn: Callable[[str], None],
+) -> list[Transfer]:
+    """List the switches of storage that have no consent, starting with those that have files."""
+    anonymous = await anonymous_volumes.list_guarded(client, facts, services)
+    groups: dict[tuple[mounts.Location, mounts.Location], list[mounts.Change]] = {}
+    for service in services:
+        for change in _list_changes(facts, service["Spec"], wanted, anonymous):
+            if data_loss.is_allowed(
+                _name_source(change), client.options.allow_data_loss
+            ):
+                warn(
+                    f"Service '{change.service}' no longer has the files of "
+                    f"{_describe_source(change)} at {change.path}, as allowDataLoss permits."
+                )
+            else:
+                groups.setdefault((change.old, change.new), []).append(change)
+
+    transfers = []
+    for (old, new), changes in groups.items():
+        switching = {change.service for change in changes}
+        users = [item for item in services if item["Spec"]["Name"] in switching]
+        transfer = Transfer(
+            old,
+            new,
+            changes,
+            await _find_sources(client, facts, old, users),
+            await _find_targets(client, facts, new),
+            [volume for volume in anonymous if volume.name == old.data],
+        )
+        # A finished job keeps its old spec after the copy, since any update would rerun it.
+        is_done = transfer.is_copied or _list_other_users(facts, transfer)
+        if not (is_done and all(map(facts.is_finished, users))):
+            transfers.append(transfer)
+    return sorted(transfers, key=lambda transfer: not transfer.has_files)
+
+
+def _list_changes(
+    facts: copies.Facts,
+    live: ApiObject,
+    wanted: Wanted,
+    anonymous: Sequence[anonymous_volumes.Volume],
+) -> Iterator[mounts.Change]:
+    """List a live service's changed paths. A removed service may have been renamed."""
+    if data_loss.has_node_data(live, facts.nodes):
+        return
+    if spec := wanted.get(live["Name"]):
+        named = [volume for volume in anonymous if volume.is_replaced(wanted)]
+        yield from mounts.list_changes(
+            anonymous_volumes.mount_by_name(live, named), spec
+        )
+        return
+
+    sources = _list_sources(wanted)
+    for spec in _list_new(facts.services, wanted):
+        if _get_application(spec) == _get_application(live):
+            for change in mounts.list_changes(live, spec):
+                if change.new.data and change.old.data not in sources:
+                    yield change
+
+
+def _list_new(services: Sequence[ApiObject], wanted: Wanted) -> list[ApiObject]:
+    live = {service["Spec"]["Name"] for service in services}
+    return [spec for name, spec in wanted.items() if name not in live]
+
+
+def _get_application(spec: ApiObject) -> str | None:
+    return names.get_stack(spec.get("Labels"))
+
+
+def _list_sources(wanted: Wanted) -> set[str]:
+    return {home.data for spec in wanted.values() for home in homes.list_homes(spec)}
+
+
+async def _find_sources(
+    client: SwarmClient,
+    facts: copies.Facts,
+    location: mounts.Location,
+    users: Sequence[ApiObject],
+) -> dict[str, Content]:
+    """Find the files that services use at a location, by host or `data_loss.DISK`."""
+    if location.kind is homes.Kind.DISK:
+        return {data_loss.DISK: await _probe_disk(client, facts, location) or _UNKNOWN}
+    is_plain = disk.is_plain(location.mount)
+    if not is_plain and not homes.find_folder(location.mount):
+        return {location.data: _UNKNOWN}
+
+    found = await _probe(client, facts, location.data, location.subpath)
+    hosts = [host for service in users for host in facts.list_used(service)]
+    used = {host: found.get(host, _UNKNOWN) for host in sorted(hosts)}
+    if _drop_empty(used) or any(map(facts.list_running, users)):
+        return _drop_empty(used) or used
+    # Swarm forgets where a stopped service ran.
+    unreachable = sorted((facts.answering | facts.silent) - found.keys())
+    if holders := _drop_empty(found) or dict.fromkeys(unreachable, _UNKNOWN):
+        return holders
+    if is_plain and facts.list_paused(location.data):
+        # An interrupted `up` may have moved the volume to the data disk.
+        return {data_loss.DISK: await _probe_disk(client, facts, location) or _UNKNOWN}
+    return {}
+
+
+async def _find_targets(
+    client: SwarmClient,
+    facts: copies.Facts,
+    location: mounts.Location,
+) -> dict[str, Content]:
+    """Find the files that a volume on the data disk has, or would receive from a host."""
+    if location.kind is not homes.Kind.DISK:
+        return {}
+    found = await _probe(client, facts, location.data, location.subpath)
+    # If no host has mounted the disk yet, the check is repeated before the copy.
+    found[data_loss.DISK] = await _probe_disk(client, facts, location) or Content()
+    return _drop_empty(found)
+
+
+def _drop_empty(contents: Mapping[str, Content]) -> dict[str, Content]:
+    return {place: found for place, found in contents.items() if found.fingerprint}
+
+
+async def _probe_disk(
+    client: SwarmClient,
+    facts: copies.Facts,
+    location: mounts.Location,
+) -> Content | None:
+    """Inspect a volume on the data disk. Return None if no reachable host has mounted it."""
+    root = f"{disk.FOLDER}/{location.data}"
+    found = await _probe(client, facts, root, location.subpath)
+    return next(iter(found.values()), None)
+
+
+async def _probe(
+    client: SwarmClient,
+    facts: copies.Facts,
+    root: str,
+    subpath: str,
+) -> dict[str, Content]:
+    """Run `HostDisk.probe` on all reachable hosts, and return the results by host."""
+    found = {}
+
+    async def ask(host: str) -> None:
+        with contextlib.suppress(HostUnreachable):
+            if content := await HostDisk(client, host).probe(root, subpath):
+                found[host] = content
+
+    await asyncio.gather(*map(ask, sorted(facts.answering)))
+    return dict(sorted(found.items()))

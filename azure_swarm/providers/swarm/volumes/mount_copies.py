@@ -1,0 +1,48 @@
+"""Copies a container path's files to its new volume, and switches the services to that volume."""
+
+import functools
+from collections.abc import Sequence
+from typing import Any
+
+from azure_swarm.engine_api import ApiObject, Service, disk, mounts
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import data_loss, mount_changes
+from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
+
+
+async def perform(
+    client: SwarmClient,
+    context: kit.Context,
+    host: str,
+    transfer: mount_changes.Transfer,
+    services: Sequence[ApiObject],
+) -> None:
+    """Make a copy on the host that has the data disk, while the transfer's services are paused.
+
+    The paused specs get the new mount at once, so no rollback returns to the old files.
+    """
+    source = transfer.old.data
+    volume = transfer.new.data
+    if transfer.sources and not transfer.is_copied:
+        context.progress(f"copying files to volume {volume}")
+        root = f"{disk.FOLDER}/{source}" if transfer.host == data_loss.DISK else source
+        await HostDisk(client, host).import_files(root, transfer.old.subpath, volume)
+        context.info(
+            f"Volume '{volume}' now has the files of {transfer.changes[0].path}. "
+            f"The originals are kept in '{root}' on {transfer.host}."
+        )
+
+    for service in services:
+        spec = service["Spec"]
+        if spec["Name"] in transfer.services and disk.is_paused(spec):
+            switch = functools.partial(_switch, transfer)
+            await client.change(f"/services/{service['ID']}", switch)
+
+
+def _switch(transfer: mount_changes.Transfer, spec: dict[str, Any]) -> None:
+    """Mount the new volume at the transfer's paths, and no longer where it was empty."""
+    volume = transfer.new.data
+    kept = [mount for mount in Service(spec).mounts if mount.get("Source") != volume]
+    own = [change for change in transfer.changes if change.service == spec["Name"]]
+    spec.update(mounts.replace(spec, [*kept, *(change.new.mount for change in own)]))

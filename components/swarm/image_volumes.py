@@ -1,0 +1,113 @@
+"""Finds the `VOLUME` paths of each service's image, before any image is built or pulled.
+
+The result depends on the previous state. It remembers the paths of each image reference, so
+that all machines agree and a preview does not use up a registry's pull limit.
+"""
+
+import dataclasses
+import hashlib
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import pulumi
+
+from azure_swarm import compose, plugins
+from azure_swarm.components import last_update
+from azure_swarm.compose import dockerfiles
+from azure_swarm.engine_api import Service, databases, mounts
+from azure_swarm.releases import requests
+
+OUTPUT = "imageVolumes"
+"""The output of a `ComposeStack` that stores the result of `make_record`."""
+_STACK = "azure-swarm:components:ComposeStack"
+
+
+@dataclasses.dataclass(frozen=True)
+class Access:
+    """The credentials (user:password) and CA certificates of other registries, by server."""
+
+    accounts: Mapping[str, pulumi.Input[str]] = dataclasses.field(
+        default_factory=dict, repr=False
+    )
+    authorities: Mapping[str, str] = dataclasses.field(default_factory=dict)
+
+
+def read(model: compose.StackSpec, access: Access) -> None:
+    """Fill in the model's `image_volumes`."""
+    stages = {}
+    for key, spec in model.services.items():
+        build = model.builds.get(model.built_by.get(key, key))
+        pulled = dockerfiles.Stage(Service(spec).image)
+        stages[key] = dockerfiles.read_stage(build) if build else pulled
+
+    recorded = _read_record("images")
+    images = {stage.base for stage in stages.values() if stage.base}
+    found = {
+        image: recorded[_hash(image)] for image in images if _hash(image) in recorded
+    }
+    if unknown := images if requests.read().pull else images - found.keys():
+        found |= look_up(sorted(unknown), access)
+
+    result = model.image_volumes
+    result.by_image.update(found)
+    for key, stage in stages.items():
+        inherited = found.get(stage.base, databases.list_usual_volumes(stage.base))
+        result.by_service[key] = sorted({*stage.volumes, *inherited})
+        if not stage.is_complete or (stage.base and stage.base not in found):
+            result.unchecked.append(key)
+
+
+def look_up(images: Sequence[str], access: Access) -> dict[str, list[str]]:
+    """Return the `VOLUME` paths of the images that can be read. With mocks, none can."""
+    if not plugins.is_run_by_pulumi():
+        return {}
+    plugins.provide()
+    # An output may belong to a resource that does not exist yet.
+    accounts = {
+        key: text for key, text in access.accounts.items() if isinstance(text, str)
+    }
+    arguments = {
+        "images": list(images),
+        "accounts": pulumi.Output.secret(accounts),
+        "authorities": list(access.authorities.values()),
+    }
+    return dict(
+        pulumi.runtime.invoke("swarm:index:listImageVolumes", arguments).value or {}
+    )
+
+
+def describe_unchecked(services: Sequence[str]) -> str:
+    """Return the message for services whose images could not be read."""
+    return (
+        f"The images of {', '.join(services)} were not checked for VOLUME paths, because "
+        "they could not be read here. After a deployment, 'status' shows any such path."
+    )
+
+
+def make_record(model: compose.StackSpec) -> dict[str, Any]:
+    """Return the paths of each image, and the anonymous volumes of each checked service."""
+    found = model.image_volumes
+    anonymous = {}
+    for key, paths in found.by_service.items():
+        spec = model.services[key]
+        if key not in found.unchecked:
+            anonymous[spec["Name"]] = sorted(set(paths) - mounts.index(spec).keys())
+    images = {_hash(image): paths for image, paths in found.by_image.items()}
+    return {"images": images, "anonymous": anonymous}
+
+
+def may_be_anonymous(service: str, path: str) -> bool:
+    """True unless a deployed service is known to have no anonymous volume from its image there."""
+    return path in _read_record("anonymous").get(service, [path])
+
+
+def _read_record(part: str) -> dict[str, list[str]]:
+    merged: dict[str, list[str]] = {}
+    for state in last_update.list_states(_STACK):
+        merged |= state.get(OUTPUT, {}).get(part, {})
+    return merged
+
+
+def _hash(image: str) -> str:
+    """Return the key of an image reference, which may contain a value from an env file."""
+    return hashlib.sha256(image.encode()).hexdigest()[:16]
