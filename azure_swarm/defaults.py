@@ -42,3 +42,18 @@ class Defaults:
     def guards_backend(self) -> bool:
         """True if the project records its backend, and a new stack there needs consent."""
         return self.version >= 2
+
+    @property
+    def prefers_backups(self) -> bool:
+        """True if `restore` uses the snapshot of an update only when the user names it."""
+        return self.version >= 2
+
+    @property
+    def requires_backup_check(self) -> bool:
+        """True if `doctor` fails when it cannot check the backups."""
+        return self.version >= 2
+
+    @property
+    def guards_branch_removal(self) -> bool:
+        """True if `branch down` on Azure needs consent even without a terminal."""
+        return self.version >= 2

@@ -201,7 +201,10 @@ class HostOptions(inputs.Options):
     host_disk_gib: Annotated[int, validators.between(30, 4095)] = 64
     """The size of each host's OS disk in GiB, at least 30. A change replaces every host."""
     host_disk_type: Annotated[str, validators.one_of(*_DISK_TYPES)] = "StandardSSD_LRS"
-    """The type of all disks, StandardSSD_LRS or Premium_LRS. A change replaces every host."""
+    """The type of new disks, StandardSSD_LRS or Premium_LRS. A change replaces every host.
+
+    An existing data disk keeps its type, and `up` prints the commands that convert it.
+    """
     encryption_at_host: bool = False
     """Whether to enable Azure's encryption at host, for disk caches and temporary disks.
 

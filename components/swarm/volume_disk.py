@@ -11,7 +11,7 @@ from azure_swarm import compose
 from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import container_host, plans, present
-from azure_swarm.components.swarm import placement, storage, swarm_cluster
+from azure_swarm.components.swarm import env_values, placement, storage, swarm_cluster
 from azure_swarm.engine_api import Service, disk, homes
 from azure_swarm.providers.swarm import sdk
 
@@ -241,7 +241,27 @@ class VolumeDisk(pulumi.ComponentResource):
         if "diskId" in previous:
             disk_id = _wait_for_disk(managed, previous["diskId"])
             cluster.snapshot_disk_id = pulumi.Output.from_input(disk_id)
+            _warn_of_kept_type(name, previous["diskId"], disk_type, host.host_name)
         self.register_outputs({"diskId": managed.id})
+
+
+def _warn_of_kept_type(name: str, disk_id: str, wanted: str, host: str) -> None:
+    """Warn if the disk in the previous state has another tier, such as StandardSSD."""
+    sku = last_update.find("azure-native:compute:Disk", name).get("sku") or {}
+    current = sku.get("name", wanted)
+    # The conversion keeps the redundancy, which is LRS or ZRS.
+    converted = f"{wanted.partition('_')[0]}_{current.partition('_')[2]}"
+    if converted == current:
+        return
+    machine_id = f"{disk_id.rpartition('/disks/')[0]}/virtualMachines/{host}"
+    commands = env_values.make_hints()
+    pulumi.warn(
+        f"The data disk keeps its type {current}, because Azure converts a disk only while "
+        f"its VM is stopped. To convert it, with downtime for {host}, run this after the "
+        f"update: az vm deallocate --ids {machine_id} && "
+        f"az disk update --ids {disk_id} --sku {converted}; "
+        f"{commands.make('wake')} && {commands.make('refresh')}"
+    )
 
 
 async def _wait_for_disk(managed: compute.Disk, disk_id: str) -> str:

@@ -2,10 +2,13 @@
 
 import asyncio
 import contextlib
+import re
 
 import pytest
 
+from azure_swarm import defaults, operate
 from azure_swarm.cli.commands import restore
+from azure_swarm.engine_api import judgement
 from azure_swarm.operate import stacks
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
@@ -77,11 +80,82 @@ def test_a_restore_waits_until_no_other_container_has_the_volume(story):
     assert story.volumes.read("shop_db")[0] == _ROWS[_MONDAY]
 
 
-def test_the_snapshot_of_an_up_is_not_taken_for_the_last_backup(story, capsys):
+def test_the_snapshot_of_an_up_is_not_taken_for_the_last_backup(
+    story, capsys, monkeypatch
+):
+    monkeypatch.setattr(stacks.Stack, "defaults", defaults.Defaults(1))
+
     assert virtual_time.run(story.restore("")) == 0
 
     assert story.volumes.read("shop_db")[0] == _ROWS[_BEFORE_UP]
     assert f"FROM={_TUESDAY} is the newest backup" in "".join(capsys.readouterr())
+
+
+def test_new_defaults_restore_the_snapshot_of_an_up_only_by_name(
+    story, capsys, monkeypatch
+):
+    monkeypatch.setattr(stacks.Stack, "defaults", defaults.Defaults(2))
+
+    assert virtual_time.run(story.restore("")) == 0
+    assert story.volumes.read("shop_db")[0] == _ROWS[_TUESDAY]
+
+    (advice,) = re.findall(r"FROM=(before-up[\d-]+)", capsys.readouterr().err)
+    assert virtual_time.run(story.restore(advice)) == 0
+    assert story.volumes.read("shop_db")[0] == _ROWS[_BEFORE_UP]
+
+
+def test_new_defaults_need_a_name_if_only_updates_took_snapshots(story, monkeypatch):
+    monkeypatch.setattr(stacks.Stack, "defaults", defaults.Defaults(2))
+    monkeypatch.setattr(snapshots.Snapshot, "is_of_update", True)
+
+    with story.keeping(), pytest.raises(operate.ToolError, match=_BEFORE_UP):
+        virtual_time.run(story.restore(""))
+
+
+def test_a_restore_fails_if_the_service_does_not_start_and_can_be_undone(story, capsys):
+    rows = list(story.volumes.read("shop_db"))
+    story.volumes.failing_tasks = 10**6
+
+    with pytest.raises(operate.ToolError, match="non-zero exit") as failure:
+        virtual_time.run(story.restore(_MONDAY))
+    assert "Restored" not in capsys.readouterr().out
+
+    story.volumes.failing_tasks = 0
+    (advice,) = re.findall(r"restore VOLUME=shop_data FROM=(.*?)'", str(failure.value))
+    assert virtual_time.run(story.restore(advice)) == 0
+    assert story.volumes.read("shop_db")[: len(rows)] == rows
+
+
+@pytest.mark.long
+def test_a_restore_fails_if_the_service_exits_within_its_monitor_period(story):
+    (swarm,) = story.world.swarms
+    for service in swarm.objects.stored["services"].values():
+        service["Spec"]["UpdateConfig"]["Monitor"] = 5 * 10**9
+
+    async def crash():
+        while True:
+            await asyncio.sleep(3)
+            for task in judgement.list_in(swarm.objects.tasks.values(), "running"):
+                memory_volumes.fail(swarm, task, "task: non-zero exit (1)")
+
+    async def restore_while_crashing():
+        crashes = asyncio.create_task(crash())
+        try:
+            await story.restore(_MONDAY)
+        finally:
+            crashes.cancel()
+
+    with pytest.raises(operate.ToolError, match="non-zero exit"):
+        virtual_time.run(restore_while_crashing())
+
+
+@pytest.mark.parametrize("source", ["shop_data.1", "shop_data.1/..", "blog_data.1"])
+def test_a_missing_folder_is_not_restored(story, source):
+    with (
+        story.keeping(),
+        pytest.raises((operate.ToolError, kit.ResourceError), match=source),
+    ):
+        virtual_time.run(story.restore(source))
 
 
 def before(monkeypatch, step, happening):

@@ -11,7 +11,13 @@ from azure_swarm import operate
 from azure_swarm.cli.commands import JSON, Command, Subject
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.azure import admission
-from azure_swarm.operate.health import doctor, inspection, last_backup, local_machine
+from azure_swarm.operate.health import (
+    doctor,
+    inspection,
+    last_backup,
+    local_machine,
+    volume_checks,
+)
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
@@ -54,5 +60,7 @@ def run(stack: Stack, as_json: bool = False) -> int:
         print(doctor.make_json(observation, findings, conditions))
     else:
         print(doctor.make_text(observation, findings))
+    if volume_checks.list_skipped(observation) and stack.defaults.requires_backup_check:
+        return 1
     machine_needs_fix = any(condition.command for condition in conditions)
     return 1 if findings or machine_needs_fix else 0

@@ -7,10 +7,14 @@ Examples:
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import Command, Subject, context_rm
+from azure_swarm.engine_api import disk
+from azure_swarm.operate import terminal
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.deployment import repairs, runs
+from azure_swarm.operate.health import last_backup
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.providers.swarm.volumes import snapshots
 
 COMMAND = Command(Subject.DEPLOY, announces_stack=True, needs_docker=True)
 
@@ -37,6 +41,8 @@ def run(stack: Stack) -> int:
             if not openssh.leads_elsewhere(domain, access):
                 ours.add(domain)
 
+    for cluster in stack.list_clusters():
+        _warn_of_data_loss(cluster)
     options = [] if stack.cloud.is_real else runs.choose_unattended_options(stack)
     if code := stack.run("destroy", *options):
         return code
@@ -50,3 +56,27 @@ def run(stack: Stack) -> int:
     for domain in ours:
         context_rm.remove(domain)
     return 0
+
+
+def _warn_of_data_loss(stack: Stack) -> None:
+    """Name the volumes that are deleted with the resource group, and the surviving backup."""
+    place = state.find_disk(stack.export)
+    if not place or not state.is_owned(
+        stack.whole_export, snapshots.get_group(place["diskId"])
+    ):
+        return
+    last = last_backup.find(stack.swarm, stack.cloud)
+    backup = "There is no backup."
+    if last and last.error:
+        backup = f"The backups could not be listed. {last.error}"
+    elif last and last.name:
+        backup = f"The newest backup is {last}, and is not deleted."
+    volumes = (
+        ", ".join(sorted(disk.collect_volumes(place["services"]))) or "none in use"
+    )
+    terminal.log(
+        f"Destroying the stack deletes the data disk with its volumes ({volumes}) and its "
+        "before-up snapshots. Pulumi shows the disk as retained, but Azure deletes it with "
+        f"the resource group.\n{backup} "
+        f"To keep the current data, first run '{stack.hints.make('backup')}'."
+    )

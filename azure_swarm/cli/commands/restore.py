@@ -1,22 +1,26 @@
 """Restore a volume from a backup.
 
-The volume's current data is kept on the data disk under another name.
+The volume's current data is kept on the data disk under another name. To undo the
+restore, pass that name to `--from`. The command fails if a service does not start again.
 
 Examples:
     azure-swarm restore shop_data
 """
 
 import contextlib
+import re
 from collections.abc import AsyncIterator, Sequence
 from typing import Any
 
-from azure_swarm import hints, operate
+from azure_swarm import operate
 from azure_swarm.cli.commands import Command, Option, Subject
-from azure_swarm.engine_api import ApiObject, disk
+from azure_swarm.engine_api import ApiObject, Service, disk, judgement
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
+from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -24,12 +28,16 @@ from azure_swarm.providers.swarm.volumes import disk_services, snapshots
 from azure_swarm.providers.swarm.volumes.host_disk import COPY_LUN, HostDisk
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 
+_START_SECONDS = 180
+
 COMMAND = Command(
     Subject.DATA,
     options=[
         Option("--volume", "the volume, such as shop_data", is_positional=True),
         Option(
-            "--from", "the backup to restore; default: the newest", parameter="source"
+            "--from",
+            "a backup, or the folder that a restore kept; default: the newest backup",
+            parameter="source",
         ),
     ],
     announces_stack=True,
@@ -46,22 +54,26 @@ def run(stack: Stack, volume: str, source: str) -> int:
 
     async def restore(hosts: Hosts) -> int:
         async with stack.cloud.open_manager() as azure:
-            found = await backups.list_all(azure, snapshots.get_group(place["diskId"]))
-            backup = _choose(found, source)
+            backup = None
+            origin = source
+            if not re.fullmatch(rf"{re.escape(volume)}\.\d+", source):
+                group_id = snapshots.get_group(place["diskId"])
+                backup = _choose(stack, await backups.list_all(azure, group_id), source)
+                origin = f"{backup.name}, taken at {backup.created[:19]} UTC"
 
             machine_id = await ManagedDisk(azure, place["diskId"]).find_machine()
             if machine_id.lower() != place["machineId"].lower():
                 up = stack.hints.make("up")
                 raise operate.ToolError(
-                    f"The disk with the volumes is not on {place['host']}: "
+                    f"The data disk is not attached to {place['host']}: "
                     f"run '{up}' first."
                 )
 
             terminal.show(
-                f"{volume} gets the data of {backup.name}. "
+                f"{volume} will be restored from {origin}. "
                 f"{', '.join(users)} will stop for a moment."
             )
-            if not stack.cloud.confirm("Go on?"):
+            if not stack.cloud.confirm("Continue?"):
                 return 1
 
             client = SwarmClient(hosts, stack.swarm.managers)
@@ -73,17 +85,36 @@ def run(stack: Stack, volume: str, source: str) -> int:
             disk_services.refuse_strangers(containers, services, place["host"])
 
             await host.begin_restore()
-            await fetch(azure, host, place, volume, backup)
+            if backup:
+                await fetch(azure, host, place, volume, backup)
+            else:
+                await host.fetch_kept(volume, source)
             kept = await _swap(client, host, volume, users)
-            remark = f" What it had is in {disk.FOLDER}/{kept}." if kept else ""
+            undo = stack.hints.make("restore", VOLUME=volume, FROM=kept)
+            remark = ""
+            if kept:
+                remark = (
+                    f" Its previous files are in {disk.FOLDER}/{kept}. "
+                    f"To return to them, run '{undo}'."
+                )
+            try:
+                await _wait_for_services(
+                    client, services, state.list_secret_texts(stack.export)
+                )
+            except kit.ResourceError as error:
+                raise operate.ToolError(
+                    f"{error}\nVolume {volume} now contains the files of {origin}.{remark}"
+                ) from error
             print(f"Restored {volume}.{remark}")
             return 0
 
     return stack.connect(restore)
 
 
-def _choose(found: Sequence[snapshots.Snapshot], source: str) -> snapshots.Snapshot:
-    """Return the snapshot named `source`, or the newest snapshot if no name is given."""
+def _choose(
+    stack: Stack, found: Sequence[snapshots.Snapshot], source: str
+) -> snapshots.Snapshot:
+    """Return the snapshot named `source`, or the project's default if no name is given."""
     if not found:
         raise operate.ToolError("There is no backup to restore.")
     chosen = next((backup for backup in found if source in ("", backup.name)), None)
@@ -91,11 +122,24 @@ def _choose(found: Sequence[snapshots.Snapshot], source: str) -> snapshots.Snaps
         names = ", ".join(backup.name for backup in found)
         raise operate.OptionError("FROM", f"one of the backups ({names})", source)
 
-    taken = [backup.name for backup in found if not backup.is_of_update]
-    if not source and chosen.is_of_update and taken:
+    if source or not chosen.is_of_update:
+        return chosen
+
+    newest = next((backup for backup in found if not backup.is_of_update), None)
+    risk = (
+        f"An update took the newest snapshot, {chosen.name}, perhaps after the damage."
+    )
+    if stack.defaults.prefers_backups:
+        advice = (
+            f"To restore that snapshot, add {stack.hints.option('FROM', chosen.name)}."
+        )
+        if newest is None:
+            raise operate.ToolError(f"There is no backup. {risk} {advice}")
+        terminal.log(f"{risk} {advice}")
+        return newest
+    if newest:
         terminal.log(
-            f"An update has taken {chosen.name}, perhaps after the damage; "
-            f"{hints.current().option('FROM', taken[0])} is the newest backup."
+            f"{risk} {stack.hints.option('FROM', newest.name)} is the newest backup."
         )
     return chosen
 
@@ -164,3 +208,25 @@ async def _swap(
         return await host.swap(volume)
     finally:
         await disk_services.start(client, context, services)
+
+
+async def _wait_for_services(
+    client: SwarmClient,
+    services: Sequence[ApiObject],
+    secrets: Sequence[str],
+) -> None:
+    """Raise a `ResourceError` unless the services start and stay up, as after an update."""
+    for service in await disk_services.list_unfinished(client, services):
+        if Service(service).is_job:
+            continue
+        _, tasks, _ = await convergence.read_service(client, service["ID"])
+        await convergence.wait_until_complete(
+            client,
+            Service(service).name,
+            service["ID"],
+            # Earlier failures may be the reason for this restore.
+            judgement.Baseline(failed=judgement.make_baseline(tasks).failed),
+            seconds=_START_SECONDS,
+            progress=terminal.log,
+            secrets=secrets,
+        )

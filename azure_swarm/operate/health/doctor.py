@@ -322,8 +322,12 @@ def make_text(observation: Observation, findings: Sequence[Finding]) -> str:
         parts.append("\n".join(lines))
     if hint := spreading.make_hint(observation.swarm, observation.commands):
         parts.append(f"Hint: {hint}")
+    skipped = volume_checks.list_skipped(observation)
+    parts += skipped
     if findings:
         parts.append(f"{messages.count(len(findings), 'finding')} in {scope}")
+    elif skipped:
+        parts.append("The other checks did not find a problem.")
     else:
         parts.append(f"Nothing is wrong: {scope}")
     return "\n\n".join(parts)
@@ -340,6 +344,7 @@ def make_json(
         "machine": [dataclasses.asdict(condition) for condition in conditions],
         "hosts": [host.name for host in observation.hosts],
         "findings": [dataclasses.asdict(finding) for finding in findings],
+        "skipped": volume_checks.list_skipped(observation),
         "hint": spreading.make_hint(observation.swarm, observation.commands),
     }
     return json.dumps(report, indent=2)

@@ -142,6 +142,15 @@ def check_backup(observation: Observation) -> list[Finding]:
     return [Finding(what, why, observation.commands.make("backup"))]
 
 
+def list_skipped(observation: Observation) -> list[str]:
+    """Explain why `check_backup` could not run, if the stack needs backups."""
+    last = observation.last_backup
+    desired = observation.desired
+    if last and last.error and (desired.backups or desired.is_protected):
+        return [f"The backups were not checked. {last.error}"]
+    return []
+
+
 def _check_schedule(
     observation: Observation,
     backups: Plain,

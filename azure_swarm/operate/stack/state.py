@@ -387,6 +387,15 @@ def find_disk(export: _Export | None) -> dict[str, Any] | None:
     return next(iter(_list_inputs(export, _DISK)), None)
 
 
+def is_owned(export: _Export | None, resource_id: str) -> bool:
+    """True if destroying the stack deletes the Azure resource with this id."""
+    return any(
+        item.get("id", "").lower() == resource_id.lower()
+        for item in list_entries(export)
+        if not (item.get("external") or item.get("retainOnDelete"))
+    )
+
+
 def list_protected_machines(export: _Export | None) -> list[str]:
     """List the URNs of the storage host VMs that azure-swarm protected because of their volumes.
 

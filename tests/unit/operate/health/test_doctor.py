@@ -152,6 +152,7 @@ def test_the_json_has_machine_hosts_and_findings():
                 "lines": [],
             }
         ],
+        "skipped": [],
         "hint": "",
     }
 

@@ -161,3 +161,18 @@ def test_a_volume_keeps_its_options(options, found, differs):
 
     what = "Volume data on worker-0 has other options than service shop_web asks for."
     assert findings == [(what, "make up")] * differs
+
+
+@pytest.mark.parametrize(
+    "changes", [{"is_protected": True}, {"backups": {"schedule": "0 3 * * *"}}]
+)
+def test_backups_that_cannot_be_listed_are_reported_as_not_checked(changes):
+    desired = dataclasses.replace(samples.make_observation().desired, **changes)
+    last = LastBackup(error="AuthorizationFailed")
+    observation = samples.make_observation(last_backup=last, desired=desired)
+
+    text = doctor.make_text(observation, doctor.examine(observation))
+
+    assert "The backups were not checked" in text
+    assert "AuthorizationFailed" in text
+    assert "Nothing is wrong" not in text

@@ -1,0 +1,91 @@
+"""What `down`, `doctor` and `up` report about the data disk and its backups."""
+
+import json
+import re
+
+import pytest
+
+from azure_swarm.operate.health import doctor, inspection, volume_checks
+from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.providers.swarm.volumes import snapshots
+from tests.team import notes
+from tests.unit.operate import samples
+
+
+@pytest.fixture
+def ada(fast_lab):
+    checkout = fast_lab.start({"db": notes.DATABASE}, volumes=notes.VOLUMES)
+    checkout.must("up --yes")
+    return checkout
+
+
+async def refuse(*_arguments):
+    raise resource_manager.RequestRefused(403, "AuthorizationFailed")
+
+
+def test_down_names_the_volumes_and_the_backup_that_survives(ada):
+    unconfirmed = ada.run("down")
+    assert unconfirmed.code != 0
+    assert "deletes the data disk with its volumes (notes_data)" in unconfirmed.text
+    assert "There is no backup." in unconfirmed.text
+    (advice,) = re.findall(r"first run 'azure-swarm (.*?)'", unconfirmed.text)
+    (backup,) = ada.must(f"{advice} --json", cloud=None).json
+
+    destroyed = ada.must("down --yes")
+
+    assert f"The newest backup is {backup['name']}, 0 hours old" in destroyed.text
+    assert backup["name"] in ada.lab._records.read_text()
+
+
+@pytest.mark.long
+def test_down_continues_if_the_backups_cannot_be_listed(ada, monkeypatch):
+    monkeypatch.setattr(snapshots, "list_snapshots", refuse)
+
+    assert "The backups could not be listed" in ada.must("down --yes").text
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("version", "code"), [(1, 0), (2, 1)])
+def test_unchecked_backups_fail_doctor_only_with_new_defaults(
+    ada, monkeypatch, version, code
+):
+    ada.set("dev", protect=True, defaultsVersion=version)
+    ada.must("up --yes")
+    monkeypatch.setattr(
+        inspection,
+        "observe",
+        lambda stack: samples.make_observation(desired=stack.swarm),
+    )
+    monkeypatch.setattr(doctor, "CHECKS", [volume_checks.check_backup])
+    assert ada.must("doctor --json").json["skipped"] == []
+    monkeypatch.setattr(snapshots, "list_snapshots", refuse)
+
+    result = ada.run("doctor --json")
+
+    assert result.code == code
+    assert "AuthorizationFailed" in result.json["skipped"][0]
+
+
+def convert_disk(lab, disk_id, sku):
+    """Do what `az disk update` does, which the emulator does not offer."""
+    records = json.loads(lab._records.read_text())
+    (disk,) = [record for record in records if record["id"] == disk_id]
+    disk["inputs"]["sku"] = {"name": sku}
+    lab._records.write_text(json.dumps(records))
+
+
+def test_a_new_disk_type_warns_until_the_data_disk_is_converted(ada, fast_lab):
+    rows = list(fast_lab.machines["dev"].volumes.read_disk("notes_data"))
+    ada.set("dev", hostDiskType="Premium_LRS")
+    text = ada.must("up --yes").text
+    volumes = fast_lab.machines["dev"].volumes
+    assert "The data disk keeps its type StandardSSD_LRS" in text
+    assert f"/virtualMachines/{volumes.mounted_on} && az disk update" in text
+
+    advice = re.search(r"az disk update --ids (\S+) --sku (Premium_LRS)", text)
+    convert_disk(fast_lab, *advice.groups())
+    ada.must("refresh --yes")
+
+    assert "keeps its type" not in ada.must("up --yes").text
+    assert rows
+    assert volumes.read_disk("notes_data")[: len(rows)] == rows
