@@ -187,7 +187,8 @@ config:
     description: >-
       The version of the default behaviour. New projects use 2. With 2, a failed update restores the previous version of
       the service, image tags keep their digests, `variables` override the entries of each `env_file`, the project
-      records its state backend, and a deployment to Azure refuses values from untracked files.
+      records its state backend, and a deployment to Azure refuses values from untracked files. `restore`, `doctor` and
+      `branch down` are stricter too (docs/upgrade.md).
     default: 1
   maxUnavailable:
     type: integer
@@ -317,7 +318,8 @@ config:
   hostDiskType:
     type: string
     description: >-
-      The type of all disks, StandardSSD_LRS or Premium_LRS. A change replaces every host.
+      The type of new disks, StandardSSD_LRS or Premium_LRS. A change replaces every host. An existing data disk keeps
+      its type, and `up` prints the commands that convert it.
     default: "StandardSSD_LRS"
   encryptionAtHost:
     type: boolean

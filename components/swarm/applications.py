@@ -96,14 +96,7 @@ class Applications:
 
         Images that the program builds are exempt, because they are pinned automatically.
         """
-        for name, model in self.models.items():
-            with inputs.Checks(f"ComposeStack '{name}'") as checks:
-                for service, spec in model.services.items():
-                    if model.built_by.get(service, service) in model.builds:
-                        continue
-                    image = Service(spec).image
-                    expected = validators.image_with_digest(image)
-                    checks.require(f"the image of service '{service}'", image, expected)
+        refuse_tags(self.models)
 
     def refuse_unknown_digests(self, services: Iterable[str], prefix: str) -> None:
         """Reject `image_digests` entries that do not name a service with a `build` section.
@@ -224,6 +217,18 @@ def _warn_of_unused(
                 f"secrets.{name} has no effect: no compose file declares such a secret "
                 f"of its own. If it is a variable, set variables.{name} in its place."
             )
+
+
+def refuse_tags(models: Mapping[str, compose.StackSpec]) -> None:
+    """Raise a `ComponentError` if an image is neither built nor pinned to a digest."""
+    for name, model in models.items():
+        with inputs.Checks(f"ComposeStack '{name}'") as checks:
+            for service, spec in model.services.items():
+                if model.built_by.get(service, service) in model.builds:
+                    continue
+                image = Service(spec).image
+                expected = validators.image_with_digest(image)
+                checks.require(f"the image of service '{service}'", image, expected)
 
 
 def join_proxies(

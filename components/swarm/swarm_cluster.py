@@ -117,6 +117,7 @@ class SwarmInputs(TypedDict):
     With 2, a failed update restores the previous version of the service, image tags keep
     their digests, `variables` override the entries of each `env_file`, the project records
     its state backend, and a deployment to Azure refuses values from untracked files.
+    `restore`, `doctor` and `branch down` are stricter too (docs/upgrade.md).
     """
     max_unavailable: NotRequired[
         Annotated[int, validators.at_least(1), inputs.StackDefault(4)]
@@ -268,10 +269,7 @@ class SwarmCluster(pulumi.ComponentResource):
         facts = {"managers": len(managers), "workers": len(workers)}
         super().__init__("azure-swarm:components:SwarmCluster", name, facts, opts)
         self._args = args
-        self.defaults = defaults.Defaults(args.get("defaults_version", defaults.OLDEST))
-        resolution = self._choose_resolution()
-        self.follows_tags = resolution not in ("changed", "never")
-        self.pins_tags = self.defaults.pins_tags and resolution == "changed"
+        update_settings = self._configure_updates(args)
 
         # If deleting one resource deletes all hosts, they need not leave the swarm first.
         owners = {id(host.deleted_with) for host in hosts}
@@ -304,12 +302,9 @@ class SwarmCluster(pulumi.ComponentResource):
         manager_names = [host.host_name for host in managers]
         settings: Any = {
             **vars(access),
-            **inputs.select(sdk.ProviderArgs, shared),
+            **update_settings,
             "addresses": addresses,
             "managers": manager_names,
-            "resolve_image": self._choose_resolution(),
-            # None keeps the provider's configuration of older projects unchanged.
-            "restore_failed_updates": self.defaults.restores_failed_updates or None,
         }
         child = pulumi.ResourceOptions(parent=self)
         self.provider = sdk.Provider(f"{name}-provider", settings, child)
@@ -397,12 +392,20 @@ class SwarmCluster(pulumi.ComponentResource):
             deleted_with=self.deleted_with,
         )
 
-    def _choose_resolution(self) -> str | None:
-        """Return the provider's `resolve_image`; None selects the provider's default."""
-        setting = self._args.get("resolve_image")
-        if setting in ("auto", None) and self.defaults.pins_tags:
-            return "changed"
-        return "always" if setting == "auto" else setting
+    def _configure_updates(self, args: Mapping[str, Any]) -> dict[str, Any]:
+        """Apply the `SwarmInputs` among `args`, and return their provider settings."""
+        self.defaults = defaults.Defaults(args.get("defaults_version", defaults.OLDEST))
+        resolution = args.get("resolve_image")
+        if resolution in ("auto", None) and self.defaults.pins_tags:
+            resolution = "changed"
+        self.follows_tags = resolution not in ("changed", "never")
+        self.pins_tags = self.defaults.pins_tags and resolution == "changed"
+        return {
+            **inputs.select(sdk.ProviderArgs, inputs.select(SwarmInputs, args)),
+            "resolve_image": "always" if resolution == "auto" else resolution,
+            # None keeps the provider's configuration of older projects unchanged.
+            "restore_failed_updates": self.defaults.restores_failed_updates or None,
+        }
 
     def _prepare_hosts(
         self,

@@ -13,8 +13,10 @@ Examples:
     azure-swarm branch down pr-12
 """
 
+import contextlib
 import json
 import re
+import sys
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import JSON, Command, Option, Subject, restore
@@ -22,6 +24,7 @@ from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.branches import lifecycle
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
@@ -57,10 +60,26 @@ def run(stack: Stack, action: str, branch: str, backup: str, as_json: bool) -> i
     if action == "up":
         return _up(stack, branch, backup, as_json)
 
+    if not _confirm_removal(stack, branch):
+        return 1
     lifecycle.remove(stack, branch)
     gone = f"Stack {stack.name} has nothing of branch {branch} now."
     print(json.dumps({"name": branch, "urls": []}) if as_json else gone)
     return 0
+
+
+def _confirm_removal(stack: Stack, name: str) -> bool:
+    """Ask before deleting a preview environment, except in an older project's scripts."""
+    has_terminal = sys.stdin is not None and sys.stdin.isatty()
+    # A pull request with invalid settings must still be removable with `--yes`.
+    with contextlib.suppress(operate.ToolError):
+        if not has_terminal and not stack.defaults.guards_branch_removal:
+            return True
+    # The question must not become part of the output of `--json`.
+    with contextlib.redirect_stdout(sys.stderr):
+        return stack.cloud.confirm(
+            f"Delete preview environment {name} and its volumes?"
+        )
 
 
 def _list(stack: Stack, as_json: bool) -> int:
@@ -93,10 +112,18 @@ def _up(stack: Stack, name: str, backup: str, as_json: bool) -> int:
             if not volumes:
                 terminal.log(f"No volume is new, so {chosen.name} is not used.")
             for volume in volumes:
-                terminal.log(f"{prefix}{volume} gets the data of {chosen.name}.")
                 await host.begin_restore()
-                await restore.fetch(azure, host, place, volume, chosen)
+                try:
+                    await restore.fetch(azure, host, place, volume, chosen)
+                except kit.ResourceError as error:
+                    if "The backup has no volume" not in str(error):
+                        raise
+                    terminal.log(
+                        f"{prefix}{volume} starts empty: it is not in the backup."
+                    )
+                    continue
                 await host.swap(prefix + volume)
+                terminal.log(f"Copied {prefix}{volume} from {chosen.name}.")
 
     update = lifecycle.Update(stack, name)
     update.create_volumes(copy_backup if backup else None)

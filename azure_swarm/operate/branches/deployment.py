@@ -17,9 +17,14 @@ from typing import Any
 from pulumi import automation
 
 from azure_swarm import compose, hints, operate
-from azure_swarm.components import inputs
-from azure_swarm.components.swarm import untracked_files
-from azure_swarm.components.swarm.branches import isolation, program
+from azure_swarm.components import cluster_settings, inputs
+from azure_swarm.components.swarm import (
+    applications,
+    compose_stack,
+    swarm_cluster,
+    untracked_files,
+)
+from azure_swarm.components.swarm.branches import checks, isolation, program
 from azure_swarm.compose import scalars
 from azure_swarm.engine_api import ApiObject, NodeFacts, platforms
 from azure_swarm.operate import env_settings, settings_files, terminal
@@ -27,6 +32,7 @@ from azure_swarm.operate.access import forwarding
 from azure_swarm.operate.health.site_probes import CERTIFICATES
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.stacks import settings
 
 _PROVIDER = pathlib.Path(operate.__file__).parents[1] / "providers/swarm/bin"
 
@@ -38,6 +44,24 @@ class Checkout:
         self._stack = stack
         self._settings = stack.settings
         self._decrypted = stack.pulumi.read("config", "--show-secrets", "--json")
+        self._service_inputs = self._read_group(compose_stack.ServiceInputs)
+        self._swarm_inputs = self._read_group(swarm_cluster.SwarmInputs)
+
+    def _read_group(self, group: type) -> dict[str, Any]:
+        """Return all settings of a group by field name, or raise a `ToolError` if invalid."""
+        values = {}
+        for field, default in settings.list_defaults(group).items():
+            key = cluster_settings.make_key(field)
+            entry = self._decrypted.get(f"{self._stack.project.name}:{key}") or {}
+            value = entry["value"] if entry.get("secret") else self._settings[key]
+            values[field] = (
+                str(value) if isinstance(default, str) else settings_files.parse(value)
+            )
+        try:
+            inputs.check(f"Pulumi.{self._stack.name}.yaml", group, values)
+        except inputs.ComponentError as error:
+            raise operate.ToolError(str(error)) from error
+        return values
 
     def _read(self, key: str) -> Any:
         return settings_files.parse(self._settings.get(key) or None)
@@ -73,6 +97,10 @@ class Checkout:
                 stored=env_settings.decode(self._stack, self._decrypted),
                 defaults_version=rules.version,
             )
+            models = {key: file.model for key, file in branch.files.items()}
+            if self._read("requireDigests"):
+                applications.refuse_tags(models)
+            checks.refuse_unplaceable(models, nodes)
             if self._stack.cloud.is_real:
                 for warning in untracked_files.check(branch.projects, rules):
                     terminal.log(warning)
@@ -95,9 +123,12 @@ class Checkout:
             pull_login=state.find_service(stack.export, CERTIFICATES)["registryAuth"],
             options={
                 "registry_accounts": self._read_map("registryAccounts"),
-                "mirrored_images": self._read("mirroredImages") or (),
+                **self._service_inputs,
+                # A preview environment always builds its images from the working tree.
+                "image_digests": {},
             },
             make_secret=self._make_secret,
+            swarm_inputs=self._swarm_inputs,
         )
         with (
             tempfile.TemporaryDirectory(prefix="azure-swarm-branch-") as folder,

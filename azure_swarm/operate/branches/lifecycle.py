@@ -70,9 +70,7 @@ class Update:
                 new = sorted(self._branch.volumes.difference(present))
                 originals = [volume.removeprefix(prefix) for volume in new]
                 host = HostDisk(_make_client(stack, hosts), self._host, prefix)
-                await fill(
-                    host, prefix, [each for each in originals if each in present]
-                )
+                await fill(host, prefix, originals)
             await own.create_folders(self._branch.volumes)
 
         stack.connect(create)

@@ -13,6 +13,7 @@ from azure_swarm.components.swarm import (
     env_values,
     secret_values,
 )
+from azure_swarm.components.swarm.branches import checks
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import env_sources, errors
 from azure_swarm.compose.model import LocalPath
@@ -122,6 +123,10 @@ def read(
 
     for section in ("networks", "configs", "secrets"):
         _separate_objects(projects, originals, section)
+    short_names = {}
+    for service in found.services:
+        application, _, key = service.partition("_")
+        short_names[f"{originals.get(application)}_{key}"] = key
     files = {}
     for project in projects:
         _separate_services(project)
@@ -129,6 +134,7 @@ def read(
         model = files[project.stack].model
         for spec in model.services.values():
             _separate_volumes(spec, name, originals)
+        model.warnings.extend(checks.list_stack_calls(project, model, short_names))
         _label(model, name, own_sites)
     applications.join_proxies({key: file.model for key, file in files.items()}, found)
 

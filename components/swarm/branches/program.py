@@ -27,6 +27,8 @@ class Place:
     """Further arguments of each `ComposeStack`."""
     make_secret: Callable[[str], str]
     """Returns a value for a secret, such as `shop_token`, whose file is a `*.example` template."""
+    swarm_inputs: Mapping[str, Any] = dataclasses.field(default_factory=dict)
+    """The stack's `SwarmInputs`."""
 
 
 class _RunningSwarm(swarm_cluster.SwarmCluster):
@@ -34,7 +36,10 @@ class _RunningSwarm(swarm_cluster.SwarmCluster):
 
     def __init__(self, place: Place) -> None:
         pulumi.ComponentResource.__init__(self, "azure-swarm:branch:Swarm", "swarm")
-        connection: Any = place.connection
+        connection: Any = {
+            **place.connection,
+            **self._configure_updates(place.swarm_inputs),
+        }
         self.provider = sdk.Provider("swarm", connection)
         self.managers = []
         self.platform = place.platform

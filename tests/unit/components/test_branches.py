@@ -201,3 +201,40 @@ def test_a_pattern_that_only_go_reads_is_refused(read, pattern):
 
     with pytest.raises(inputs.ComponentError, match="that Python can read"):
         read(make_file(labels=labels))
+
+
+def describe_warnings(branch):
+    return " ".join(map(str, branch.files["pr-12"].model.warnings))
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"environment": {"API": "http://shop_web/a"}},
+        {"environment": {"API_HOST": "shop_web"}},
+        {"environment": {"API": "${URL}"}},
+        {"command": ["curl", "shop_web:80"]},
+        {"configs": ["proxy"]},
+    ],
+)
+def test_the_full_name_of_a_routed_service_is_reported(read, keys):
+    file = make_file(
+        others={"worker": {"image": "worker", **keys}},
+        configs={"proxy": {"content": "proxy_pass http://shop_web;"}},
+    )
+
+    branch = read(file, {"URL": inputs.Hidden("http://ada:s3cret@shop_web")})
+
+    assert "worker mentions 'shop_web'" in describe_warnings(branch)
+    assert "s3cret" not in describe_warnings(branch)
+
+
+def test_a_short_name_reaches_the_preview_environments_own_service(read):
+    variables = {"API": "http://web", "DATABASE": "shop_worker", "A": "shop_webhooks"}
+    worker = {"image": "worker", "environment": variables}
+
+    branch = read(make_file(others={"worker": worker}))
+
+    (network,) = get_service(branch, "worker").networks
+    assert {**network, "Aliases": ["web"]} in get_service(branch).networks
+    assert "mentions" not in describe_warnings(branch)

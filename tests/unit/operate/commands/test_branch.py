@@ -1,10 +1,11 @@
 """`branch` on a swarm in memory. tests/installed/test_month.py has real hosts."""
 
+import io
 import json
 
 import pytest
 
-from azure_swarm import operate
+from azure_swarm import defaults, operate
 from azure_swarm.cli.commands import branch
 from azure_swarm.components.swarm.branches import isolation
 from azure_swarm.engine_api import names
@@ -12,7 +13,7 @@ from azure_swarm.operate.branches import lifecycle, logins, objects
 from azure_swarm.operate.health import inspection
 from azure_swarm.operate.stack import pulumi_cli
 from tests.doubles import swarm_provider, virtual_time
-from tests.doubles.fake_pulumi import FakePulumi, open_stack
+from tests.doubles.fake_pulumi import AZURE, FakePulumi, open_stack
 from tests.unit.operate.stack import test_state
 
 URL = "https://pr-1.shop.acme.com"
@@ -90,6 +91,49 @@ def test_down_removes_one_branch_and_can_run_again(provider):
 
     assert codes == [0, 0]
     assert list_owners(stack) == ["pr-12"] * 4 + ["shop"] * 4
+
+
+def open_on_azure(provider, monkeypatch, version, typed=""):
+    """Return the stack on Azure. If nothing is typed, there is no terminal."""
+    stack = open_dev(provider)
+    stack.cloud = AZURE
+    stdin = io.StringIO(typed)
+    stdin.isatty = lambda: bool(typed)
+    monkeypatch.setattr("sys.stdin", stdin)
+    monkeypatch.setattr(type(stack), "defaults", defaults.Defaults(version))
+    monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
+    return stack
+
+
+@pytest.mark.parametrize("version", [1, 2])
+def test_down_on_azure_asks_at_a_terminal(provider, monkeypatch, capsys, version):
+    stack = open_on_azure(provider, monkeypatch, version, "no\nyes\n")
+
+    assert run(stack, "down", "pr-1") == 1
+    assert "pr-1" in list_owners(stack)
+
+    assert run(stack, "down", "pr-1") == 0
+    assert "pr-1" not in list_owners(stack)
+    assert json.loads(capsys.readouterr().out)["name"] == "pr-1"
+
+
+def test_down_without_a_terminal_still_works_in_older_projects(provider, monkeypatch):
+    stack = open_on_azure(provider, monkeypatch, 1)
+
+    assert run(stack, "down", "pr-1") == 0
+    assert "pr-1" not in list_owners(stack)
+
+
+def test_down_without_a_terminal_needs_consent_in_new_projects(provider, monkeypatch):
+    stack = open_on_azure(provider, monkeypatch, 2)
+
+    with pytest.raises(operate.ToolError, match="PULUMI_SKIP_CONFIRMATIONS=true"):
+        run(stack, "down", "pr-1")
+    assert "pr-1" in list_owners(stack)
+
+    monkeypatch.setenv("PULUMI_SKIP_CONFIRMATIONS", "true")
+    assert run(stack, "down", "pr-1") == 0
+    assert "pr-1" not in list_owners(stack)
 
 
 def test_down_with_the_name_of_an_application_removes_nothing(provider):

@@ -1,0 +1,76 @@
+"""Finds services of a preview environment that cannot run, or that call the main stack."""
+
+import base64
+import re
+from collections.abc import Iterator, Mapping, Sequence
+
+from azure_swarm import compose
+from azure_swarm.boot import host_names
+from azure_swarm.components import inputs
+from azure_swarm.components.host import plans
+from azure_swarm.components.swarm import placement
+from azure_swarm.compose import secret_texts
+from azure_swarm.compose.model import Notice
+from azure_swarm.engine_api import ApiObject, NodeFacts, Service
+
+
+def refuse_unplaceable(
+    models: Mapping[str, compose.StackSpec],
+    nodes: Sequence[ApiObject],
+) -> None:
+    """Raise a `ComponentError` if the swarm's nodes can never run a service."""
+    hosts = [
+        plans.HostPlan(
+            name=host_names.strip_generation(NodeFacts(node).hostname),
+            role=node["Spec"]["Role"],
+            labels=NodeFacts(node).labels,
+            drained=node["Spec"]["Availability"] != "active",
+        )
+        for node in nodes
+    ]
+    try:
+        placement.refuse_unplaceable(models, hosts)
+    except inputs.ComponentError as error:
+        raise inputs.ComponentError(
+            f"{error}\nIn a preview environment, a service with a volume must run on the "
+            "host with the data disk. Change the service's placement, or deploy the stack "
+            "with a storageHost that satisfies it."
+        ) from error
+
+
+def list_stack_calls(
+    project: compose.Project,
+    model: compose.StackSpec,
+    short_names: Mapping[str, str],
+) -> Iterator[Notice]:
+    """List warnings about services that mention a key of `short_names`, such as shop_web.
+
+    Routed services share the proxies' network, where that name resolves to the main stack.
+    """
+    for key, spec in model.services.items():
+        path = ("services", key)
+        for name in sorted(short_names.keys() & _list_words(Service(spec), model)):
+            reason = (
+                f"mentions '{name}', which is the main stack's service. To call the preview "
+                f"environment's copy, use '{short_names[name]}' on a network that both "
+                "services join"
+            )
+            yield Notice.at(*project.locate(path), path, reason)
+
+
+def _list_words(service: Service, model: compose.StackSpec) -> list[str]:
+    """List the words in a service's environment variables, command and configs."""
+    container = service.container
+    texts = [
+        *service.environment,
+        *container.get("Command", ()),
+        *container.get("Args", ()),
+    ]
+    mounted = [config["ConfigName"] for config in service.configs]
+    for config in model.configs.values():
+        if config["Name"] in mounted:
+            texts.append(base64.b64decode(config["Data"]).decode(errors="replace"))
+    text = secret_texts.replace_placeholders(
+        " ".join(texts), lambda name: str(model.outputs.get(name))
+    )
+    return re.findall(r"[\w-]+", text)
