@@ -22,6 +22,7 @@ from azure_swarm.operate.health import deployed, inspection
 from azure_swarm.providers.kit import engine_log
 from azure_swarm.providers.swarm.transport import (
     hosts,
+    image_configs,
     image_copier,
     image_registry,
     resource_manager,
@@ -78,6 +79,10 @@ class Lab(contextlib.ExitStack):
         """`tags["mysql:9"] = "second"` moves a public tag."""
         self.fails = lambda container: "broken" in self.describe(container["Image"])
         """Decides by its ContainerSpec whether a container fails when it starts."""
+        self.image_volumes = {}
+        """The VOLUME paths of pulled images, such as `mysql:9`."""
+        self.unreadable = set()
+        """The images that only the hosts can read."""
         self.active = None
         """The checkout whose command is running."""
         self._machines_by_ca = {}
@@ -206,6 +211,7 @@ class Lab(contextlib.ExitStack):
         self._patch(image_registry, "Repository", self.registries.open)
         self._patch(resource_manager.ResourceManager, "_request", self._ask_azure)
         self._patch(memory_services.Objects, "_find_digest", self._inspect_image)
+        self._patch(image_configs, "_ask_local_engine", self._read_config)
         self._patch(memory_tasks, "_start", self._start_task)
         self._patch(NodeFacts, "engine_version", "26.1.5")
         defaults = stacks.Stack.__init__.__kwdefaults__
@@ -231,6 +237,7 @@ class Lab(contextlib.ExitStack):
         key = ssh.get_first_authority(access.ca_public_key).split()[1]
         if key not in self._machines_by_ca:
             self._machines_by_ca[key] = Machines(self._records)
+            self._machines_by_ca[key].volumes.images = self.image_volumes
         return self._machines_by_ca[key]
 
     def _connect(self, access, work):
@@ -243,6 +250,11 @@ class Lab(contextlib.ExitStack):
             reason = resource_manager.read_reason(answer["error"])
             raise resource_manager.RequestRefused(status, reason, headers)
         return status, headers, answer
+
+    def _read_config(self, image):
+        if image in self.unreadable:
+            return None
+        return {"Volumes": dict.fromkeys(self.image_volumes.get(image, ()), {})}
 
     def _inspect_image(self, image):
         digest = self.registries.find_digest(image)

@@ -11,11 +11,11 @@ import sys
 
 from azure_swarm import hints, operate
 from azure_swarm.cli.commands import JSON, Command, Option, Subject
-from azure_swarm.engine_api import homes
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.volumes import snapshots
+from azure_swarm.releases import record
 
 COMMAND = Command(
     Subject.DATA,
@@ -32,9 +32,7 @@ def run(stack: Stack, keep: str, as_json: bool) -> int:
     if keep and not re.fullmatch("[1-9][0-9]{0,2}", keep):
         raise operate.OptionError("KEEP", "a number from 1 to 999", keep)
     limit = int(keep) if keep else None
-    for name, spec in stack.public.swarm.services.items():
-        for home in homes.list_at_risk(spec):
-            terminal.log(f"No backup has {home.title} of {name}, since {home.reason}.")
+    _report_omissions(stack)
     disk_id = backups.require_disk(stack.public)["diskId"]
 
     # Do not prompt under make: scheduled jobs rely on running it without a terminal.
@@ -52,3 +50,20 @@ def run(stack: Stack, keep: str, as_json: bool) -> int:
     taken = operate.run(back_up())
     backups.show(stack, [taken], as_json)
     return 0
+
+
+def _report_omissions(stack: Stack) -> None:
+    """Name the data that is not on the data disk, and the services that may have such data."""
+    swarm = stack.public.swarm
+    unchecked = []
+    for name in swarm.services:
+        for home in swarm.list_at_risk(name):
+            terminal.log(f"No backup has {home.title} of {name}, since {home.reason}.")
+        is_built_in = record.get_application(name) in record.BUILT_IN
+        if name not in swarm.image_volumes and not is_built_in:
+            unchecked.append(name)
+    if unchecked:
+        terminal.log(
+            f"The images of {', '.join(sorted(unchecked))} were not checked for VOLUME paths. "
+            f"'{stack.hints.make('status')}' shows any path that is missing from the backups."
+        )

@@ -65,6 +65,9 @@ def run(
         ],
         "Closed to the internet": [f"port {port}" for port in report.closed_ports],
         "On a disk that outlives hosts, and in backups": report.backed_up,
+        "Not checked yet": [
+            "Pulled images and base images may declare more volumes. The preview reads them."
+        ],
         "On Azure, at list prices": [
             f"{stack}: {cost['machines']} machines with the jump host, "
             f"about {cost['month']} {cost['currency']} a month"

@@ -7,9 +7,10 @@ Examples:
 
 from collections.abc import Sequence
 
+from azure_swarm.boot import host_names
 from azure_swarm.cli.commands import HOST, Command, Subject
 from azure_swarm.operate import terminal
-from azure_swarm.operate.hosts import restarts
+from azure_swarm.operate.hosts import data_guard, restarts
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
@@ -23,7 +24,15 @@ def run(stack: Stack, host: str = "") -> int:
     only = state.require_host(host, swarm.nodes) if host else ""
 
     async def restart(hosts: Hosts) -> Sequence[str]:
-        return await restarts.restart_hosts(hosts, swarm, only, terminal.show)
+        async def check(names: Sequence[str]) -> None:
+            await data_guard.refuse_loss(
+                stack,
+                hosts,
+                "a reboot",
+                lambda volume: host_names.matches_any(volume.host, names),
+            )
+
+        return await restarts.restart_hosts(hosts, swarm, only, terminal.show, check)
 
     try:
         restarted = stack.connect(restart)

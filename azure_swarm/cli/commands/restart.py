@@ -11,7 +11,7 @@ from azure_swarm.cli.commands import SERVICE, Command, Subject
 from azure_swarm.engine_api import ApiObject, automation
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import tasks
-from azure_swarm.operate.hosts import job_runs, restarts
+from azure_swarm.operate.hosts import data_guard, job_runs, restarts
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
@@ -33,6 +33,10 @@ def run(stack: Stack, service: str) -> int:
         if automation.find_schedule(found["Spec"]):
             text = await job_runs.plan_run(client, found["ID"])
         else:
+            name = found["Spec"]["Name"]
+            await data_guard.refuse_loss(
+                stack, hosts, "a restart", lambda volume: volume.service == name
+            )
             text = await restarts.plan_service(client, swarm, found["ID"])
         terminal.show(text)
         return found

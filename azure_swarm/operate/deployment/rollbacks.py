@@ -12,6 +12,7 @@ from azure_swarm import operate
 from azure_swarm.engine_api import ApiObject, Service, names
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import rollback_plans
+from azure_swarm.operate.hosts import data_guard
 from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
@@ -104,7 +105,7 @@ class Rollback:
         swarm = self._stack.swarm
         allowed = options.Options(
             resolve_image=options.ResolveImage.CHANGED,
-            allow_data_loss=swarm.allow_data_loss,
+            allow_data_loss=data_guard.list_allowed(self._stack),
             # An old version that no longer starts must not end the running one.
             restore_failed_updates=True,
         )

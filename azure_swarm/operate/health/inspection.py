@@ -15,7 +15,7 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import operate, ssh
-from azure_swarm.engine_api import Service
+from azure_swarm.engine_api import Service, judgement
 from azure_swarm.engine_api.names import BRANCH_LABEL, RUN_LABEL
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.health import (
@@ -45,6 +45,7 @@ from azure_swarm.providers.swarm.transport.hosts import (
     HostUnreachable,
 )
 from azure_swarm.providers.swarm.types import host_ready
+from azure_swarm.providers.swarm.volumes import anonymous_volumes
 
 # A manager needs half a minute to notice that it has lost contact with the other managers.
 _ENGINE_SECONDS = 45.0
@@ -260,11 +261,34 @@ async def _query_swarm(
         with contextlib.suppress(waiting.DeadlineReached):
             what = "a manager that answers"
             swarm = await waiting.wait_for(what, probe, seconds=_ELECTION_SECONDS)
-            return swarm, ""
+            return await _add_anonymous_volumes(hosts, swarm, inspected), ""
 
     reasons = [f"{name}: {error}" for name, error in errors.items()]
     reasons += [host.error.rstrip(".") for host in inspected if host.error]
     return None, "; ".join(reasons) or "no host is a manager"
+
+
+async def _add_anonymous_volumes(
+    hosts: Hosts, swarm: Swarm, inspected: Sequence[Host]
+) -> Swarm:
+    """Ask the hosts of the running tasks for the volumes that no service spec shows."""
+    running = judgement.list_in(
+        judgement.list_alive(swarm.tasks, swarm.nodes), "running"
+    )
+    unchecked = {swarm.name_node(task["NodeID"]) for task in running}
+    unreachable = {host.name for host in inspected if host.error}
+    found: list[anonymous_volumes.Volume] = []
+
+    async def ask(host: str) -> None:
+        with contextlib.suppress(kit.ResourceError, TimeoutError):
+            async with asyncio.timeout(CONNECT_SECONDS):
+                found.extend(await anonymous_volumes.list_on_host(hosts, host))
+            unchecked.remove(host)
+
+    await asyncio.gather(*map(ask, unchecked - unreachable))
+    return dataclasses.replace(
+        swarm, anonymous=found, unchecked_hosts=sorted(unchecked)
+    )
 
 
 def make_script_command(

@@ -19,6 +19,7 @@ from azure_swarm.engine_api import (
     comparison,
     disk,
     judgement,
+    mounts,
 )
 from azure_swarm.engine_api.nodes import has_expired, read_hostname, read_node
 from azure_swarm.operate import messages
@@ -26,6 +27,7 @@ from azure_swarm.operate.health import endpoints, site_probes
 from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.membership import quorum
 from azure_swarm.providers.swarm.services import revival
+from azure_swarm.providers.swarm.volumes import anonymous_volumes
 
 Plain = Mapping[str, Any]
 
@@ -116,6 +118,15 @@ class Swarm:
     tasks: Sequence[Plain] = ()
     read_at: float = 0
     """When the snapshot was read, as a Unix timestamp."""
+    anonymous: Sequence[anonymous_volumes.Volume] = ()
+    """The anonymous volumes of the running tasks, if their hosts have been asked."""
+    unchecked_hosts: Sequence[str] = ()
+    """The hosts that were asked for their anonymous volumes, but did not respond."""
+
+    def complete_mounts(self, spec: Plain) -> Plain:
+        """Return a copy of a service's spec with the volumes that its image has added."""
+        paths = [item.path for item in self.anonymous if item.service == spec["Name"]]
+        return mounts.add_image_volumes(spec, paths)
 
     def name_node(self, node_id: str) -> str:
         """Return a node's host name, or its id if the name is unknown."""

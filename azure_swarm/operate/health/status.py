@@ -132,6 +132,10 @@ def make_text(status: Status, observation: Observation) -> str:
         parts.append(f"DRIFT   {drift}")
         if status.backup and (desired.is_protected or desired.backups):
             parts.append(f"BACKUP  {status.backup}")
+        if hosts := ", ".join(swarm.unchecked_hosts):
+            parts.append(
+                f"MOUNTS  Image volumes were not checked on unreachable hosts: {hosts}"
+            )
         if status.hint:
             parts.append(f"HINT    {status.hint}")
         if error:
@@ -252,7 +256,7 @@ def _list_mounts(status: Status, swarm: Swarm) -> list[dict[str, str]]:
     """List the storage location of each service's data, with its most recent backup."""
     rows = []
     for name, spec in sorted(swarm.specs.items()):
-        for home in homes.list_homes(spec):
+        for home in homes.list_homes(swarm.complete_mounts(spec)):
             is_on_disk = home.kind is homes.Kind.DISK
             row = {
                 "mount": f"{name}:{home.target}",

@@ -3,7 +3,7 @@
 import datetime
 
 from azure_swarm.arm import disk_backup
-from azure_swarm.engine_api import disk, homes, names
+from azure_swarm.engine_api import disk, homes, mounts, names
 from azure_swarm.operate.health import swarm_checks
 from azure_swarm.operate.health.observations import DISK_LIMIT, Observation, Plain
 from azure_swarm.operate.messages import Finding
@@ -39,15 +39,18 @@ def check_homes(observation: Observation) -> list[Finding]:
         if disk.is_paused(spec):
             continue
         source, command = swarm_checks.find_source(observation, name)
-        for home in homes.list_at_risk(spec):
-            if data_loss.is_allowed(home.data, observation.desired.allow_data_loss):
+        for home in homes.list_at_risk(observation.swarm.complete_mounts(spec)):
+            data = home.data or mounts.make_volume_name(name, home.target)
+            if data_loss.is_allowed(data, observation.desired.allow_data_loss):
                 continue
             what = f"No backup has {home.title} of service {name}."
             why = f"It is not on the disk for volumes, since {home.reason}"
-            if observation.desired.disk is None:
+            if home.data and observation.desired.disk is None:
                 preview = observation.commands.make("preview")
                 why = f"There is no disk for volumes; '{preview}' says why"
             why += f". To keep it, {home.advice}{source}."
+            if not home.data:
+                why += f" If its files are disposable, {homes.advise_ephemeral(home.target)}."
             findings.append(Finding(what, why, command))
     return findings
 

@@ -12,7 +12,7 @@ import asyncio
 import contextlib
 import dataclasses
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from typing import Any
 
 from azure_swarm import hints
@@ -71,12 +71,13 @@ async def restart_hosts(
     desired: state.DesiredSwarm,
     only: str,
     report: Callable[[str], None],
+    check: Callable[[Sequence[str]], Awaitable[None]] | None = None,
 ) -> Sequence[str]:
     """Reboot the host named by `only`, or all hosts that need it, and return their names in order.
 
     Skip hosts that are down, and name them in a `ResourceError` after the other hosts have
     rebooted. Raise `ResourceError` before any change if a manager cannot safely reboot, or if
-    another `reboot` is in progress.
+    another `reboot` is in progress. `check` receives the selected hosts before any change.
     """
     run = _Run(hosts, desired, report)
     names = [only] if only else list(desired.nodes)
@@ -99,6 +100,8 @@ async def restart_hosts(
             selected.append(name)
 
     order = planner.order_restarts(selected, nodes)
+    if order and check:
+        await check(order)
     for name in order:
         if name in desired.managers:
             await run.check(name)

@@ -14,7 +14,7 @@ from typing import Any
 from azure_swarm import arm, hints, operate, ssh
 from azure_swarm.arm import catalogue, disk_backup, doors
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import Service, names
+from azure_swarm.engine_api import Service, homes, mounts, names
 
 _Export = Mapping[str, Any]
 _Inputs = Mapping[str, Any]
@@ -73,6 +73,23 @@ class DesiredSwarm:
     automated: Sequence[str] = ()
     backups: _Inputs | None = None
     incomplete: Sequence[str] = ()
+    image_volumes: Mapping[str, Sequence[str]] = dataclasses.field(default_factory=dict)
+    """The `VOLUME` paths without a mount, for each service whose image has been read."""
+
+    def list_at_risk(self, service: str) -> list[homes.Home]:
+        """List the data of a service that is in no backup, including its image's volumes."""
+        paths = self.image_volumes.get(service, ())
+        return homes.list_at_risk(
+            mounts.add_image_volumes(self.services[service], paths)
+        )
+
+    @property
+    def has_anonymous_data(self) -> bool:
+        """True if a single-task service is known to use an anonymous volume for data."""
+        single = [
+            name for name, spec in self.services.items() if Service(spec).is_single
+        ]
+        return any(not home.data for name in single for home in self.list_at_risk(name))
 
     @property
     def managers(self) -> list[str]:
@@ -153,7 +170,16 @@ def read_swarm(export: _Export | None) -> DesiredSwarm:
         automated=[inputs["host"] for inputs in software if inputs.get("automation")],
         backups=schedules[0]["outputs"] if schedules else None,
         incomplete=[item["inputs"]["name"] for item in failed],
+        image_volumes=read_image_volumes(export, "anonymous"),
     )
+
+
+def read_image_volumes(export: _Export | None, part: str) -> dict[str, list[str]]:
+    """Return one part of the `imageVolumes` outputs of all applications."""
+    merged: dict[str, list[str]] = {}
+    for application in list_ours(export, "ComposeStack"):
+        merged |= application.get("outputs", {}).get("imageVolumes", {}).get(part, {})
+    return merged
 
 
 def _list_pools(export: _Export | None) -> list[tuple[str, str]]:

@@ -1,0 +1,81 @@
+"""A deployed application whose compose file a test edits while it follows the stored rows."""
+
+import contextlib
+import re
+import shlex
+
+from tests.team.lab import FAST
+
+UP = "up --yes"
+PGDATA = "/var/lib/postgresql/data"
+LARGER = "Standard_D2as_v5"
+ON_WORKER = {"placement": {"constraints": ["node.role == worker"]}}
+
+
+def service(*volumes, image="box:1", deploy=None, **keys):
+    """Return a compose service with these mounts."""
+    deploy = FAST | (deploy or {})
+    return {"image": image, "volumes": list(volumes), "deploy": deploy, **keys}
+
+
+class Story:
+    """Deploys the services. Each named volume that they mount is declared."""
+
+    def __init__(self, lab, settings=None, declared=None, **services):
+        self.lab = lab
+        self.declared = declared or {}
+        self.services = {}
+        self.ada = lab.start({"db": service()})
+        self.ada.set("dev", **settings or {})
+        self.first = self.up(**services)
+
+    @property
+    def volumes(self):
+        """The files of the hosts and of the data disk."""
+        return self.lab.machines["dev"].volumes
+
+    def edit(self, **services):
+        """Change services in the compose file. None removes a service."""
+        merged = self.services | services
+        self.services = {name: keys for name, keys in merged.items() if keys}
+        mounts = [mount for keys in self.services.values() for mount in keys["volumes"]]
+        named = {mount.partition(":")[0]: {} for mount in mounts if mount[0].isalpha()}
+        self.ada.compose(self.services, volumes=named | self.declared)
+        self.ada.commit()
+
+    def up(self, **services):
+        """Deploy an edit, and return the output."""
+        self.edit(**services)
+        return self.ada.must(UP).text
+
+    def refuse(self, command=UP, **services):
+        """Return the output of a command that must fail without changing a service or task."""
+        self.edit(**services)
+        before = self._observe()
+        result = self.ada.run(command)
+        assert result.code != 0
+        assert self._observe() == before
+        return result.text
+
+    def accept_loss(self, refusal):
+        """Run the command that a refusal prints."""
+        command = re.search(r'to accept that, run "(.*?)"', refusal)[1]
+        program, *words = shlex.split(command)
+        assert program == "azure-swarm"
+        self.ada.must(shlex.join(words), cloud=None)
+
+    def read(self, path="/data", name="db"):
+        """Return the rows that a service sees at a path."""
+        return self.volumes.read(f"notes_{name}", path)
+
+    @contextlib.contextmanager
+    def keeping(self, path="/data", name="db"):
+        """Assert that a service still sees its current rows at the end of the block."""
+        rows = self.read(path, name)
+        assert rows
+        yield
+        assert self.read(path, name)[: len(rows)] == rows
+
+    def _observe(self):
+        specs = self.lab.specs()
+        return {name: (repr(specs[name]), self.lab.tasks(name)) for name in specs}
