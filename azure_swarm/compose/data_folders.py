@@ -59,7 +59,7 @@ def declare_volumes(
             continue
         if _is_for_data(project, path, volume):
             data[folder] = _declare_volume(project, path, folder)
-        elif f"{project.stack}_{_make_key(project, folder)}" in existing:
+        elif any(name.endswith(f"_{_make_key(project, folder)}") for name in existing):
             data[folder] = _declare_volume(project, path, folder)
             reason = (
                 "has files on this machine, so a new stack would refuse it. Move them out "

@@ -27,7 +27,7 @@ from azure_swarm.components.swarm import (
     upgrades,
     volume_names,
 )
-from azure_swarm.compose import env_sources, secret_texts
+from azure_swarm.compose import data_folders, env_sources, secret_texts
 from azure_swarm.engine_api import ApiObject, Service, comparison, disk
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
@@ -187,6 +187,7 @@ def convert_project(
     project: compose.Project,
     engine: int | None,
     access: image_volumes.Access | None = None,
+    deployed: data_folders.Deployed = present.list_specs,
 ) -> ComposeFiles:
     """Convert a loaded compose project to swarm specs and validate them.
 
@@ -195,7 +196,7 @@ def convert_project(
     name = project.stack
     owner = f"ComposeStack '{name}'"
     try:
-        compose.attach_local_files(project, present.list_specs)
+        compose.attach_local_files(project, deployed)
         model = compose.convert(project, engine)
     except compose.ComposeError as error:
         raise inputs.ComponentError(f"{owner}: {error}") from error

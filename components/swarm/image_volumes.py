@@ -24,12 +24,16 @@ _STACK = "azure-swarm:components:ComposeStack"
 
 @dataclasses.dataclass(frozen=True)
 class Access:
-    """The credentials (user:password) and CA certificates of other registries, by server."""
+    """The credentials (user:password) and CA certificates of other registries, by server.
+
+    `recorded` has the `images` of a stack's record, for callers outside its Pulumi program.
+    """
 
     accounts: Mapping[str, pulumi.Input[str]] = dataclasses.field(
         default_factory=dict, repr=False
     )
     authorities: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    recorded: Mapping[str, list[str]] = dataclasses.field(default_factory=dict)
 
 
 def read(model: compose.StackSpec, access: Access) -> None:
@@ -40,7 +44,7 @@ def read(model: compose.StackSpec, access: Access) -> None:
         pulled = dockerfiles.Stage(Service(spec).image)
         stages[key] = dockerfiles.read_stage(build) if build else pulled
 
-    recorded = _read_record("images")
+    recorded = access.recorded or _read_record("images")
     images = {stage.base for stage in stages.values() if stage.base}
     found = {
         image: recorded[_hash(image)] for image in images if _hash(image) in recorded

@@ -99,6 +99,14 @@ class Engine:
             return self._info()
         if path.startswith("/containers/"):
             return self._read_containers(path.split("/")[2], query)
+        if path == "/volumes":
+            volumes = self._machine.files.volumes.items()
+            return {
+                "Volumes": [
+                    {"Name": name, "Options": dict(item.options)}
+                    for name, item in volumes
+                ]
+            }
         if path == "/images/create":
             if "missing" in query["fromImage"]:
                 raise EngineError(404, f"manifest for {query['fromImage']} not found")

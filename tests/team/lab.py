@@ -254,7 +254,7 @@ class Lab(contextlib.ExitStack):
     def _read_config(self, image):
         if image in self.unreadable:
             return None
-        return {"Volumes": dict.fromkeys(self.image_volumes.get(image, ()), {})}
+        return {"Volumes": {path: {} for path in self.image_volumes.get(image, ())}}
 
     def _inspect_image(self, image):
         digest = self.registries.find_digest(image)

@@ -100,3 +100,22 @@ def test_the_backup_decides_which_volumes_are_filled(fast_lab, monkeypatch):
 
     assert volumes.read_disk("branch.pr-1.notes_data") == [-1]
     assert "branch.pr-1.notes_cache starts empty" in result.text
+
+
+@pytest.mark.long
+def test_mounts_mean_the_same_as_in_the_stack_and_are_guarded(lab):
+    lab.image_volumes["store:1"] = ["/rows"]
+    store = {"image": "store:1", "volumes": ["./uploads:/uploads"], "deploy": FAST}
+    ada = start(lab, {"db": store})
+    ada.write("uploads/default.png", "picture")
+
+    ada.must("branch up pr-1")
+    sources = {mount["Source"] for mount in Service(lab.specs()["pr-1_db"]).mounts}
+    ada.compose({"web": _SITE, "db": store | {"volumes": ["./media:/uploads"]}})
+    refused = ada.run("branch up pr-1")
+    ada.must("branch down pr-1 --yes")
+    ada.must("branch up pr-1")
+
+    assert sources == {"branch.pr-1.notes_db.rows", "branch.pr-1.notes_folder.uploads"}
+    assert refused.code == 1
+    assert "first run 'branch down pr-1'" in refused.text

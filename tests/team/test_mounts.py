@@ -154,9 +154,12 @@ def test_a_global_service_on_one_host_keeps_its_volume(fast_lab):
     )
     story.ada.set("dev", managerSize=LARGER)
 
-    assert "first deploy it with 'mode: replicated'" in story.refuse()
+    assert "first deploy only 'mode: replicated'" in story.refuse()
     with story.keeping():
+        story.ada.git("revert", "--no-edit", "HEAD")
         story.up(db=service("data:/data", deploy=_TIED))
+        story.ada.set("dev", managerSize=LARGER)
+        story.up()
 
 
 @pytest.mark.long

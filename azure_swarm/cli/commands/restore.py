@@ -17,6 +17,7 @@ from azure_swarm.cli.commands import Command, Option, Subject
 from azure_swarm.engine_api import ApiObject, Service, disk, judgement
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
+from azure_swarm.operate.hosts import data_guard
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
@@ -76,13 +77,14 @@ def run(stack: Stack, volume: str, source: str) -> int:
             if not stack.cloud.confirm("Continue?"):
                 return 1
 
-            client = SwarmClient(hosts, stack.swarm.managers)
+            client = data_guard.make_client(stack, hosts)
             host = HostDisk(client, place["host"])
             services = await _list_services(client, users)
             # While any container still mounts the volume, Docker gives new containers
             # the old files.
             containers = await host.list_users([volume])
             disk_services.refuse_strangers(containers, services, place["host"])
+            await disk_services.check_stop(client, services, terminal.log)
 
             await host.begin_restore()
             if backup:

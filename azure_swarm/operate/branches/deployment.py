@@ -21,6 +21,7 @@ from azure_swarm.components import cluster_settings, inputs
 from azure_swarm.components.swarm import (
     applications,
     compose_stack,
+    image_volumes,
     swarm_cluster,
     untracked_files,
 )
@@ -84,6 +85,7 @@ class Checkout:
         (served,) = state.list_ours(self._stack.export, "Sites")
         engines = [NodeFacts(node).engine_version for node in nodes]
         rules = self._stack.defaults
+        recorded = state.read_image_volumes(self._stack.export, "images")
         try:
             branch = isolation.read(
                 name,
@@ -96,6 +98,8 @@ class Checkout:
                 engine=min(int(each.partition(".")[0]) for each in engines if each),
                 stored=env_settings.decode(self._stack, self._decrypted),
                 defaults_version=rules.version,
+                stack_specs=self._stack.swarm.services,
+                images=image_volumes.Access(recorded=recorded),
             )
             models = {key: file.model for key, file in branch.files.items()}
             if self._read("requireDigests"):

@@ -11,6 +11,7 @@ from azure_swarm.components.swarm import (
     applications,
     compose_stack,
     env_values,
+    image_volumes,
     secret_values,
 )
 from azure_swarm.components.swarm.branches import checks
@@ -75,12 +76,14 @@ def read(
     engine: int | None = None,
     stored: env_sources.StoredFiles | None = None,
     defaults_version: int = defaults.OLDEST,
+    stack_specs: Mapping[str, ApiObject] | None = None,
+    images: image_volumes.Access | None = None,
 ) -> Branch:
     """Read the applications' compose files and convert them to an isolated preview environment.
 
     `exposed` lists host names that the main stack already serves with weaker access
     control, which is then tolerated here too. Raise a `ComponentError` or `ComposeError` if
-    the files cannot be used.
+    the files cannot be used. A mount keeps the meaning that it has in `stack_specs`.
     """
     environment = secret_values.make_environment(
         {**variables, "BRANCH_PREFIX": f"{name}."}
@@ -127,10 +130,18 @@ def read(
     for service in found.services:
         application, _, key = service.partition("_")
         short_names[f"{originals.get(application)}_{key}"] = key
+
+    def list_deployed(service: str) -> list[ApiObject]:
+        application, _, key = service.partition("_")
+        spec = (stack_specs or {}).get(f"{originals[application]}_{key}")
+        return [spec] if spec else []
+
     files = {}
     for project in projects:
         _separate_services(project)
-        files[project.stack] = compose_stack.convert_project(project, engine)
+        files[project.stack] = compose_stack.convert_project(
+            project, engine, images, list_deployed
+        )
         model = files[project.stack].model
         for spec in model.services.values():
             _separate_volumes(spec, name, originals)

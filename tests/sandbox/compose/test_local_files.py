@@ -26,7 +26,10 @@ def _read(stack):
     container = stack.engine.docker(
         "ps", "--quiet", "--filter", "name=shop_web"
     ).split()[0]
-    script = "cat /etc/motd /etc/conf/more/a; ls /etc/conf"
+    # The folder is read-only, so the new file must not appear.
+    script = (
+        "touch /etc/conf/new 2>/dev/null; cat /etc/motd /etc/conf/more/a; ls /etc/conf"
+    )
     return stack.engine.docker("exec", container, "sh", "-c", script).split()
 
 

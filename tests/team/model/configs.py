@@ -1,5 +1,6 @@
 """A stack's configuration: its own file, with the defaults in Pulumi.yaml."""
 
+import itertools
 import json
 import pathlib
 import re
@@ -36,6 +37,8 @@ class Config:
 
     def set(self, keys, value):
         holder, key = self._locate(keys)
+        if isinstance(holder, list) and key == len(holder):
+            holder.append(None)
         holder[key] = value
         self._save()
 
@@ -45,11 +48,11 @@ class Config:
         self._save()
 
     def _locate(self, keys):
-        *parents, last = [self._qualify(keys[0]), *keys[1:]]
+        path = [self._qualify(keys[0]), *keys[1:]]
         holder = self._own
-        for key in parents:
-            holder = holder.setdefault(key, {})
-        return holder, last
+        for key, inner in itertools.pairwise(path):
+            holder = holder.setdefault(key, [] if isinstance(inner, int) else {})
+        return holder, path[-1]
 
     def _qualify(self, key):
         return key if ":" in key else f"{self._project['name']}:{key}"

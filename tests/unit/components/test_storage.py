@@ -104,7 +104,8 @@ def test_volumes_without_a_name_tie_no_replicas_to_one_host(program):
     assert not disk.follows(program.deploy(_UNNAMED, deploy={"replicas": 2}))
     assert program.warnings == [
         "ComposeStack 'app': service 'db' begins each task with empty volume at "
-        "/var/lib/mysql, since it has no name; to change that, give it a name."
+        "/var/lib/mysql, since it is an anonymous volume; "
+        "to change that, mount a named volume at that path."
     ]
 
 
@@ -206,3 +207,61 @@ def test_a_disk_does_not_grow_past_what_azure_allows(program):
         inputs.ComponentError, match="at most 4095, since Azure grows no"
     ):
         program.deploy(_DB, storage_disk_gib=4_096)
+
+
+def _map_sources(spec):
+    return {mount["Target"]: mount.get("Source") for mount in Service(spec).mounts}
+
+
+def test_a_known_database_keeps_its_data_below_a_mount_that_is_too_high(program):
+    volumes = ["data:/data", "more:/var/lib/postgresql"]
+
+    spec = program.deploy({"image": "postgres:16", "volumes": volumes})
+
+    sources = _map_sources(spec)
+    assert sources["/var/lib/postgresql/data"] == "app_db.var.lib.postgresql.data"
+    assert disk.follows(spec)
+
+
+def test_an_upgrade_only_warns_of_the_image_volume_of_a_running_service(program):
+    program.runs(_VOLUME)
+
+    spec = program.deploy({**_DB, "image": "postgres:17"}, hosts=_HOSTS)
+
+    assert _map_sources(spec) == {"/data": "app_data"}
+    assert "empty volume at /var/lib/postgresql/data" in program.warnings[-1]
+
+
+def test_an_anonymous_volume_that_is_kept_is_announced(program):
+    program.deploy({"image": "box", "volumes": ["/app/public"]})
+
+    (warning,) = program.warnings
+    assert warning.endswith(
+        "has an anonymous volume at /app/public, which becomes the named volume "
+        "app_db.app.public. It keeps its files across releases, and hides those of newer "
+        "images. To start each task with the image's files instead, add "
+        "'azure-swarm.ephemeral: /app/public' to the service's deploy.labels."
+    )
+
+
+def test_a_relative_ephemeral_path_is_refused(program):
+    labels = {"azure-swarm.ephemeral": "/tmp, public"}
+
+    with pytest.raises(
+        inputs.ComponentError, match="absolute paths separated by commas"
+    ):
+        program.deploy({"image": "box"}, deploy={"labels": labels})
+
+
+@pytest.mark.parametrize("is_deployed", [False, True])
+def test_a_local_folder_is_read_only_unless_it_runs_writable(
+    program, tmp_path, is_deployed
+):
+    (tmp_path / "conf").mkdir()
+    (tmp_path / "conf/site").write_text("text")
+    if is_deployed:
+        program.runs({"Type": "tmpfs", "Target": "/conf"})
+
+    spec = program.deploy({"image": "box", "volumes": ["./conf:/conf:ro"]})
+
+    assert Service(spec).mounts[0].get("ReadOnly", False) is not is_deployed

@@ -55,3 +55,41 @@ def test_a_service_with_persistent_data_and_one_sign_is_a_database(spec):
 )
 def test_other_services_are_not_databases(spec):
     assert not databases.is_database(spec)
+
+
+@pytest.mark.parametrize(
+    ("image", "paths"),
+    [
+        ("postgres:17-alpine", ["/var/lib/postgresql/data"]),
+        (f"postgres:9.6@sha256:{'0' * 64}", ["/var/lib/postgresql/data"]),
+        ("postgres:18", ["/var/lib/postgresql"]),
+        ("docker.io/library/mysql", ["/var/lib/mysql"]),
+        ("bitnami/postgresql:17", []),
+        ("", []),
+    ],
+)
+def test_official_images_have_their_usual_volumes(image, paths):
+    assert databases.list_usual_volumes(image) == paths
+
+
+@pytest.mark.parametrize(
+    ("image", "targets", "risks"),
+    [
+        ("example.org/mssql/server:2022", [], ["runs a database without a volume"]),
+        ("example.org/mssql/server:2022", ["/var/opt/mssql"], []),
+        ("memcached:1", [], []),
+        (
+            "postgres:18",
+            ["/var/lib/postgresql/data"],
+            ["mounts /var/lib/postgresql/data"],
+        ),
+        ("postgres:17", ["/var/lib/postgresql/data"], []),
+    ],
+)
+def test_a_database_without_a_fitting_mount_is_a_risk(image, targets, risks):
+    mounts = [{"Type": "volume", "Source": "data", "Target": path} for path in targets]
+    spec = {"TaskTemplate": {"ContainerSpec": {"Image": image, "Mounts": mounts}}}
+
+    found = databases.list_storage_risks(spec)
+
+    assert [risk.partition(",")[0] for risk in found] == risks

@@ -10,7 +10,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
 )
-from azure_swarm.providers.swarm.volumes import snapshots
+from azure_swarm.providers.swarm.volumes import data_loss, snapshots
 from azure_swarm.providers.swarm.volumes.disk_move import DiskMove
 
 
@@ -131,7 +131,7 @@ class AttachedDisk(kit.ResourceType):
         inputs: Plain,
     ) -> Plain:
         """Report which services will stop, and fail if the volumes do not fit on the data disk."""
-        _warn_of_new_names(context, state, inputs)
+        _check_new_names(context, state, inputs, self._client.find())
         await self._client.try_read(
             lambda client: self._make_move(client, context, inputs, state).announce()
         )
@@ -161,27 +161,39 @@ class AttachedDisk(kit.ResourceType):
         inputs: Plain,
     ) -> Plain:
         """Move the data disk to the desired host, and copy any added volumes to the disk."""
-        _warn_of_new_names(context, state, inputs)
+        _check_new_names(context, state, inputs, self._client.find())
         move = self._make_move(self._client.get(), context, inputs, state)
         await move.perform(self._precaution)
         return {}
 
 
-def _warn_of_new_names(context: kit.Context, state: Plain, inputs: Plain) -> None:
-    """Warn if an update both removes and adds volumes, as when an application is renamed."""
-    before = disk.collect_volumes(state["services"])
-    after = disk.collect_volumes(inputs["services"])
-    # The mounts of the remaining services are guarded by path.
-    remaining = state["services"].keys() & inputs["services"].keys()
-    guarded = disk.collect_volumes(
-        {name: state["services"][name] for name in remaining}
-    )
-    gone = sorted(before - after - guarded)
-    new = sorted(after - before)
-    if gone and new:
-        context.warn(
-            f"No service has {', '.join(gone)} any more, "
-            f"and {', '.join(new)} does not get its files. "
-            "They stay on the disk: to go on with them, "
-            "give the volume its old name with 'name:' in the compose file."
-        )
+def _check_new_names(
+    context: kit.Context,
+    state: Plain,
+    inputs: Plain,
+    client: SwarmClient | None,
+) -> None:
+    """Warn if new services may replace a removed one without its volumes.
+
+    This is refused if only the application's name differs. `mount_changes` compares
+    services only within an application.
+    """
+    before = state["services"]
+    after = inputs["services"]
+    wanted = disk.collect_volumes(after)
+    added = sorted(after.keys() - before.keys())
+    short_names = {name.partition("_")[2] or name for name in added}
+    losses = []
+    for name in sorted(before.keys() - after.keys()) if added else ():
+        for volume in sorted(set(before[name]) - wanted):
+            text = (
+                f"Service '{name}' is removed, and no new service ({', '.join(added)}) "
+                f"mounts its volume '{volume}'. To continue with its files, declare the "
+                "volume with that 'name:'. Otherwise, they stay unused on the data disk"
+            )
+            if name.partition("_")[2] in short_names:
+                losses.append(data_loss.Loss(volume, text))
+            else:
+                context.warn(f"{text}.")
+    if client is not None:
+        data_loss.refuse(losses, client.options.allow_data_loss, context.warn)

@@ -297,7 +297,7 @@ def judge_nodes(
                 )
                 loss = Loss(data, loss.text + remark)
             elif Service(spec).is_on_every_node:
-                remark = " (to keep the files, first deploy it with 'mode: replicated')"
+                remark = " (to keep the files, first deploy only 'mode: replicated')"
                 loss = Loss(data, loss.text + remark)
             yield loss
 

@@ -120,8 +120,14 @@ async def refuse_uncopied(
     """Refuse a service's new spec if a container path would lose files that nobody copied."""
     wanted = {Service(service).name: spec}
     services = list_affected([service], wanted)
+    obstacle = "The files have not been copied"
+    if branch := Service(spec).labels.get(names.BRANCH_LABEL):
+        obstacle = (
+            "A preview environment does not copy files. To recreate it with empty volumes, "
+            f"first run 'branch down {branch}'"
+        )
     losses = [
-        _describe_loss(transfer.changes[0], "The files have not been copied")
+        _describe_loss(transfer.changes[0], obstacle)
         for transfer in await _observe(client, facts, services, wanted, warn)
         if transfer.has_files
     ]

@@ -136,7 +136,8 @@ def test_a_host_is_not_drained_for_maintenance_if_a_service_would_start_without_
     assert str(updated.value).startswith(
         "Service 'store' has folder '/srv/pg' on node 'worker-0', "
         "but can only start on others after this change, such "
-        "as 'worker-1', where the folder is empty (a volume 'pg' would move along); "
+        "as 'worker-1', where the folder is empty "
+        "(to keep the files, mount a named volume 'pg' instead); "
         'to accept that, run "pulumi config'
     )
     assert provider.machines.changes == before

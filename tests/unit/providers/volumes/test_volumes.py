@@ -130,12 +130,17 @@ def test_an_allowed_loss_is_only_a_warning(shop):
 @pytest.mark.parametrize(
     ("mount", "data", "kind", "advice"),
     [
-        (_FOLDER, "/srv/pg", "folder", " (a volume 'pg' would move along)"),
+        (
+            _FOLDER,
+            "/srv/pg",
+            "folder",
+            " (to keep the files, mount a named volume 'pg' instead)",
+        ),
         (
             _FOLDER | {"Source": "/srv/our data/"},
             "/srv/our data",
             "folder",
-            " (a volume 'our-data' would move along)",
+            " (to keep the files, mount a named volume 'our-data' instead)",
         ),
         (
             _DATA
@@ -205,9 +210,9 @@ def test_a_host_does_not_go_with_files_that_its_service_has_left_there(shop):
     "store",
     [
         _make_store(_DATA, constraint="node.role == manager"),
-        _make_store(_DATA, mode="Global"),
+        _make_store(_DATA, mode="Global", constraint="node.role == worker"),
         _make_store(),
-        _make_store(_FOLDER, mode="Global"),
+        _make_store(_FOLDER, mode="Global", constraint="node.role == worker"),
         _make_store(_FOLDER | {"ReadOnly": True}),
         _make_store(_FOLDER | {"Source": "/var/run/docker.sock"}),
     ],
