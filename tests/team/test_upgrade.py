@@ -258,4 +258,4 @@ def test_an_up_of_the_old_version_ends_a_promotion(lab, old, ada):
 
 @pytest.mark.long
 def test_a_rollback_takes_a_snapshot_before_the_first_update_of_this_version(ada):
-    assert "notes_web: Snapshot before-up-" in ada.must("rollback --yes").text
+    assert "notes_web: Snapshot before-up-" in ada.must("rollback 1 --yes").text
