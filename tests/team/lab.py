@@ -8,6 +8,7 @@ all providers run in this process. Commands do not wait for public endpoints.
 import contextlib
 import dataclasses
 import http
+import importlib.util
 import os
 import re
 from unittest import mock
@@ -22,7 +23,6 @@ from azure_swarm.operate.health import deployed, inspection
 from azure_swarm.providers.kit import engine_log
 from azure_swarm.providers.swarm.transport import (
     hosts,
-    image_configs,
     image_copier,
     image_registry,
     resource_manager,
@@ -211,7 +211,11 @@ class Lab(contextlib.ExitStack):
         self._patch(image_registry, "Repository", self.registries.open)
         self._patch(resource_manager.ResourceManager, "_request", self._ask_azure)
         self._patch(memory_services.Objects, "_find_digest", self._inspect_image)
-        self._patch(image_configs, "_ask_local_engine", self._read_config)
+        # The lab also runs released versions, which do not have this module.
+        module = "azure_swarm.providers.swarm.transport.image_configs"
+        if importlib.util.find_spec(module):
+            image_configs = importlib.import_module(module)
+            self._patch(image_configs, "_ask_local_engine", self._read_config)
         self._patch(memory_tasks, "_start", self._start_task)
         self._patch(NodeFacts, "engine_version", "26.1.5")
         defaults = stacks.Stack.__init__.__kwdefaults__
