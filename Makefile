@@ -17,7 +17,7 @@ endif
 
 # Each file in this folder is a command: context_rm.py is `make context-rm`. tools/make.py leaves out the same ones.
 command_files := $(wildcard azure_swarm/cli/commands/[a-z]*.py)
-commands := $(filter-out completion compose env init pulumi sandbox setup sweep,$(subst _,-,$(basename $(notdir $(command_files)))))
+commands := $(filter-out completion compose cp env init pulumi sandbox setup sweep,$(subst _,-,$(basename $(notdir $(command_files)))))
 
 # $(call typed,YES) is the variable's value if it is on the command line. In the environment it may mean something else.
 typed = $(if $(filter command,$(origin $(1))),$($(1)))

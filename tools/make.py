@@ -18,6 +18,7 @@ _OFF = ("0", "no", "No", "NO", "false", "False", "FALSE")
 _NO_TARGETS = (
     "completion",
     "compose",
+    "cp",
     "env",
     "init",
     "pulumi",

@@ -1,9 +1,10 @@
 """Terminal helpers whose output is flushed immediately, even when it is piped."""
 
-import fcntl
 import json
+import os
+import select
 import sys
-import termios
+from typing import IO
 
 
 def show(line: str) -> None:
@@ -16,16 +17,15 @@ def log(sentence: str) -> None:
     print(sentence, file=sys.stderr, flush=True)
 
 
-def has_redirected_input() -> bool:
-    """True if stdin is a file or pipe with unread bytes. This neither reads nor waits."""
-    if sys.stdin is None or sys.stdin.isatty():
-        return False
-    try:
-        unread_count = fcntl.ioctl(sys.stdin, termios.FIONREAD, bytes(4))
-    except OSError:
-        # Devices such as /dev/null do not support the request.
-        return False
-    return any(unread_count)
+def copy_to_stdout(pipe: IO[bytes]) -> None:
+    """Copy a pipe's bytes to stdout as they arrive."""
+    while data := os.read(pipe.fileno(), 2**16):
+        while data:
+            try:
+                data = data[os.write(sys.stdout.fileno(), data) :]
+            except BlockingIOError:
+                # ssh makes stderr non-blocking, and with `2>&1` also stdout.
+                select.select([], [sys.stdout], [])
 
 
 def report(error: Exception, *, as_json: bool) -> int:

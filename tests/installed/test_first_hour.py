@@ -14,7 +14,7 @@ import pytest
 
 from tests import load, waiting
 from tests.e2e import environment
-from tests.installed import guide, team
+from tests.installed import gallery_team, guide, team
 
 
 @pytest.fixture(scope="module")
@@ -166,6 +166,19 @@ def test_a_restore_brings_back_the_notes_of_the_backup(user, url):
     user.run("azure-swarm", "restore", "notes_data", folder="db")
 
     assert list_notes(url) == ["earlier"]
+
+
+def test_binary_data_passes_through_cp_and_run(user, url, tmp_path):
+    data = bytes(range(256)) * 1000
+    (tmp_path / "file").touch(0o600)
+    (tmp_path / "file").write_bytes(data)
+    line = "azure-swarm run db --volumes -- 'cat /data/file -; exit 3'"
+
+    user.run("azure-swarm", "cp", tmp_path / "file", "db:/data")
+    done = gallery_team.shell(user, line, data[::-1])
+
+    assert (done.returncode, done.stderr) == (3, b"")
+    assert done.stdout == data + data[::-1]
 
 
 def test_plain_pulumi_finds_nothing_to_change_after_a_commit(user, url):

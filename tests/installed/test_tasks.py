@@ -116,7 +116,7 @@ def test_a_volume_is_restored_and_copied(user, url):
 
     guide.follow(user, "docs/backups.md#copy-a-volume-back")
 
-    (user.repository / "data.tgz").unlink()
+    (user.repository / "data.tar").unlink()
     assert list_notes(url) == ["earlier"]
 
 

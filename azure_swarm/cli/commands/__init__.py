@@ -54,6 +54,8 @@ class Option:
     """The name of the `run` function's parameter, if it differs from the flag's name."""
     is_positional: bool = False
     """Whether the value may also be given positionally, as in `ssh worker-0`."""
+    short: str = ""
+    """The flag's one-letter form, such as `-s`."""
 
     @property
     def variable(self) -> str:
@@ -63,9 +65,8 @@ class Option:
     def add_to(self, parser: argparse.ArgumentParser) -> None:
         """Add this option to an argument parser."""
         parameter = self.parameter or self.variable.lower()
-        flags = [self.flag, "-s"] if self.flag == "--stack" else [self.flag]
         parser.add_argument(
-            *flags,
+            *filter(None, [self.flag, self.short]),
             dest=parameter,
             default=self.default,
             metavar=self.variable,
@@ -87,7 +88,7 @@ class Switch(Option):
     def add_to(self, parser: argparse.ArgumentParser) -> None:
         """Add this boolean flag to an argument parser."""
         parser.add_argument(
-            self.flag,
+            *filter(None, [self.flag, self.short]),
             dest=self.parameter,
             action="store_true",
             help=self.help,
@@ -104,7 +105,9 @@ IMAGE_OPTIONS = (
 SERVICE = Option("--service", "the service, such as web", is_positional=True)
 HOST = Option("--host", "the host, such as worker-0", is_positional=True)
 CMD = Option("--cmd", "a command to run instead of a shell; or write it after --")
-STACK = Option("--stack", "the environment, such as prod; default: dev", "dev")
+STACK = Option(
+    "--stack", "the environment, such as prod; default: dev", "dev", short="-s"
+)
 _CLOUD = Option("--cloud", "sandbox, which is the default, or azure")
 _CLUSTER = Option("--cluster", "one of the clusters, if the stack has several")
 _ADMIT = Option("--admit", "let in this public address of yours, for this run only")

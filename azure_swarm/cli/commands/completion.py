@@ -71,7 +71,7 @@ def _list_next(before: Sequence[str], typed: str) -> list[str]:
     options = commands.describe(name)[1].list_options()
     flags = [option.flag for option in options]
     flag = "--stack" if before[-1] == "-s" else before[-1]
-    if flag in ("--stack", "--from") and name != "restore":
+    if flag in ("--stack", "--from") and name not in ("cp", "restore"):
         return projects.find(pathlib.Path.cwd()).list_stacks()
     if flag == "--cloud":
         return ["sandbox", "azure"]

@@ -1,32 +1,51 @@
 """Run a one-off command with a service's image, secrets and networks.
 
-The command does not receive traffic or stdin, and does not mount the service's volumes.
-`run` exits with the command's exit code. With redirected input or binary output, `run`
-fails: use `exec` to import or export a dump.
+As with `docker compose run`, input, output and the exit code pass through unchanged,
+and the command has a terminal if you do. It does not receive traffic, and mounts the
+service's volumes only on request.
 
 Examples:
     azure-swarm run web -- python manage.py migrate
-    azure-swarm run db -s prod --cloud azure -- pg_isready --host db
+    azure-swarm run web --volumes -- ls /app/uploads
+    azure-swarm run db -s prod --cloud azure -- pg_dump -Fc --host db > db.dump
 """
 
+import itertools
 import shlex
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import SERVICE, Command, Option, Subject, exec
+from azure_swarm.cli.commands import SERVICE, Command, Option, Subject, Switch, exec
+from azure_swarm.operate.access import openssh
 from azure_swarm.operate.hosts import one_off
 from azure_swarm.operate.stacks import Stack
 
 COMMAND = Command(
     Subject.ENTER,
-    options=[SERVICE, Option("--cmd", "the command as one line; or write it after --")],
+    options=[
+        SERVICE,
+        Option("--cmd", "the command as one line; or write it after --"),
+        Switch("--volumes", "mount the service's volumes read-only"),
+        Switch("--write-volumes", "mount the service's volumes with write access"),
+        Switch("--no-tty", "do not allocate a terminal", short="-T"),
+    ],
     words="SERVICE -- COMMAND...",
 )
+# These flags of `docker compose run` request the default behaviour.
+_IMPLIED = ("--rm", "-i", "-t", "-it", "--interactive", "--no-deps")
 
 
-def run(stack: Stack, service: str, cmd: str, words: Sequence[str]) -> int:
+def run(
+    stack: Stack,
+    service: str,
+    cmd: str,
+    words: Sequence[str],
+    volumes: bool = False,
+    write_volumes: bool = False,
+    no_tty: bool = False,
+) -> int:
     """Run a one-off job based on a service, using the command after `--` or in `--cmd`."""
-    match list(words):
+    match list(itertools.dropwhile(lambda word: word in _IMPLIED, words)):
         case ["--", line] if not cmd:
             arguments = _split(line)
         case ["--", *arguments] if not cmd:
@@ -43,7 +62,11 @@ def run(stack: Stack, service: str, cmd: str, words: Sequence[str]) -> int:
         )
 
     stack.require_swarm()
-    return one_off.run(stack, service, arguments)
+    access = one_off.Volumes.READ if volumes else one_off.Volumes.NONE
+    if write_volumes:
+        access = one_off.Volumes.WRITE
+    has_terminal = openssh.has_terminal() and not no_tty
+    return one_off.run(stack, service, arguments, access, has_terminal)
 
 
 def _split(line: str) -> list[str]:

@@ -149,20 +149,36 @@ def read_lines(
     # only close the command's stdin, and leave it running until its next write.
     guard = "{ cat; kill $$; } <&3 >/dev/null 2>&1 &"
     guarded = f"exec 3<&0; {guard} exec {command}"
-    target = f"{host}.{environment.domain}"
-    pipe = subprocess.PIPE
+    with start(environment, host, guarded, subprocess.PIPE) as process:
+        for line in process.stdout or ():
+            text = line.decode(errors="replace")
+            use(text.rstrip("\n"))
+    return process.returncode
 
+
+@contextlib.contextmanager
+def start(
+    environment: Environment,
+    host: str,
+    command: str,
+    stdin: int | None = None,
+) -> Iterator[subprocess.Popen[bytes]]:
+    """Start a command on a host, and yield the ssh process, whose stdout is a pipe.
+
+    The end of the `with` block waits for the process. An exception terminates it.
+    """
     with _write_temporarily(environment) as config:
-        words = ["ssh", "-F", config, target, guarded]
-        with subprocess.Popen(words, stdin=pipe, stdout=pipe) as process:
+        words = ["ssh", "-F", config, f"{host}.{environment.domain}", command]
+        with subprocess.Popen(words, stdin=stdin, stdout=subprocess.PIPE) as process:
             try:
-                for line in process.stdout or ():
-                    text = line.decode(errors="replace")
-                    use(text.rstrip("\n"))
+                yield process
             except BaseException:
                 process.terminate()
+                # Unsent input must not replace the exception with a broken pipe.
+                if process.stdin:
+                    with contextlib.suppress(BrokenPipeError):
+                        process.stdin.close()
                 raise
-    return process.returncode
 
 
 @contextlib.contextmanager

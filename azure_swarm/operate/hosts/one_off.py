@@ -3,19 +3,28 @@
 A plain container is not enough: only a service can use swarm secrets and join any swarm network.
 """
 
+import contextlib
 import copy
 import datetime
+import enum
 import math
 import re
 import secrets
-import sys
 from collections.abc import Iterable, Sequence
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.engine_api import ApiObject, Service, Task, judgement, names
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    Task,
+    constraints,
+    homes,
+    judgement,
+    names,
+)
 from azure_swarm.operate import terminal
-from azure_swarm.operate.access import openssh, tasks
+from azure_swarm.operate.access import openssh, pipes, tasks
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.services import convergence, explanations
@@ -30,25 +39,35 @@ from azure_swarm.providers.swarm.types import objects
 _ENDED = ("complete", "failed", "rejected", "shutdown", "orphaned")
 _EXIT = re.compile(r"non-zero exit \((\d+)\)")
 _STOP_SECONDS = 60
-# U+FFFD has replaced invalid UTF-8, and NUL occurs only in binary data.
-_NOT_TEXT = re.compile(r"[\ufffd\x00]")
-# Docker drops lines once it rotates a log. It stores a header with each line.
-_LOG_BYTES = 10**9
-_LOG_HEADER_BYTES = 40
-_LOG_OPTIONS = {"max-size": str(_LOG_BYTES), "max-file": "2"}
+
+
+class Volumes(enum.Enum):
+    """A job's access to the named volumes and writable bind mounts of its service."""
+
+    NONE = enum.auto()
+    READ = enum.auto()
+    WRITE = enum.auto()
 
 
 def make_spec(
-    service: ApiObject, name: str, arguments: Sequence[str]
+    service: ApiObject,
+    name: str,
+    arguments: Sequence[str],
+    volumes: Volumes = Volumes.NONE,
 ) -> dict[str, Any]:
     """Return the spec of a one-off job that copies a service but runs with other arguments.
 
-    The job does not receive the service's traffic, named volumes or writable bind mounts.
+    The job does not receive the service's traffic.
     """
     owner = Service(copy.deepcopy(service))
     container = {**owner.container, "Args": list(arguments)}
     container["Healthcheck"] = {"Test": ["NONE"]}
-    container["Mounts"] = [mount for mount in owner.mounts if not _has_data(mount)]
+    container["Mounts"] = []
+    for mount in owner.mounts:
+        if volumes is Volumes.WRITE or not _has_data(mount):
+            container["Mounts"].append(mount)
+        elif volumes is Volumes.READ:
+            container["Mounts"].append({**mount, "ReadOnly": True})
     # Docker's DNS also resolves a container's hostname, which could send traffic to the job.
     container.pop("Hostname", None)
     container.pop("Labels", None)
@@ -60,8 +79,8 @@ def make_spec(
         # Omit reservations, so that the job can also start on fully reserved hosts.
         "Resources": {"Limits": owner.limits},
         "RestartPolicy": {"Condition": "none"},
-        # `docker logs` can read the `local` driver, whichever log driver the hosts default to.
-        "LogDriver": {"Name": "local", "Options": _LOG_OPTIONS},
+        # The output may contain a database's content.
+        "LogDriver": {"Name": "none"},
     }
     return {
         "Name": name,
@@ -79,36 +98,42 @@ def _has_data(mount: ApiObject) -> bool:
     return bool(mount.get("Source"))
 
 
-def run(stack: Stack, service: str, arguments: Sequence[str]) -> int:
-    """Run a command as a one-off job of a service, print its output, and return its exit code.
+def run(
+    stack: Stack,
+    service: str,
+    arguments: Sequence[str],
+    volumes: Volumes = Volumes.NONE,
+    has_terminal: bool = False,
+) -> int:
+    """Run a command as a one-off job with this process's streams, and return its exit code.
 
-    Raise `ToolError` if input is redirected, the command cannot finish, or its output is damaged.
+    Raise `ToolError` if the command cannot finish, or if the connection is lost.
     """
-    exec_command = stack.hints.make("exec", SERVICE=service, CMD="COMMAND")
-    advice = f"Use '{exec_command}', which passes input and output unchanged."
-    if terminal.has_redirected_input():
-        raise operate.ToolError(
-            f"'run' cannot pass input to a command, so nothing was started. {advice} "
-            "If the command needs no input, add '< /dev/null'."
-        )
-
     environment = openssh.read(stack)
     location = tasks.locate(stack, service)
     name = f"{location.name[:50]}-run-{secrets.token_hex(4)}"
+    cleanup = contextlib.ExitStack()
 
-    async def start(hosts: Hosts) -> ApiObject:
+    def run_afterwards(host: str, command: str) -> None:
+        cleanup.enter_context(openssh.run_afterwards(environment, host, command))
+
+    async def start(hosts: Hosts) -> tuple[ApiObject, pipes.Pipes]:
         client = SwarmClient(hosts, stack.swarm.managers)
         await _remove(client, await _list_forgotten(client))
         owner = await tasks.require_service(stack, client, location.name)
-        for mount in filter(_has_data, Service(owner).mounts):
-            terminal.log(f"The command does not get {mount['Source']}.")
-        job = await client.request(
-            "POST",
-            "/services/create",
-            body=make_spec(owner, name, arguments),
-            registry_auth=state.find_pull_login(stack.export, Service(owner).image),
-        )
-        return await _wait_for_task(client, job["ID"], ("running", *_ENDED))
+        node = await _choose_node(stack, client, owner, name)
+        streams = pipes.Pipes(location.hosts[node], f"/tmp/{name}", has_terminal)
+        _explain_volumes(stack, owner, volumes, streams.host)
+
+        run_afterwards(streams.host, f"rm -rf {streams.folder}")
+        job = Service(make_spec(owner, name, arguments, volumes))
+        container = await streams.create(hosts, job.container)
+        spec = job.copy_with("ContainerSpec", container)
+        constraints.replace_constraints(spec, (), [f"node.id=={node}"])
+        task = await _start_job(stack, client, spec)
+        if Task(task).state != "running":
+            raise await _explain_failure(client, task)
+        return task, streams
 
     async def finish(hosts: Hosts) -> int:
         client = SwarmClient(hosts, stack.swarm.managers)
@@ -117,61 +142,78 @@ def run(stack: Stack, service: str, arguments: Sequence[str]) -> int:
             return 0
         if code := _EXIT.search(Task(ended).error):
             return int(code[1])
-        reason = Task(ended).error or f"its task is {Task(ended).state}"
-        cause = await explanations.quote_pull_error(client, [ended])
-        raise operate.ToolError(f"The command did not run to its end: {reason}.{cause}")
+        raise await _explain_failure(client, ended)
 
-    async def clean_up(hosts: Hosts) -> None:
-        client = SwarmClient(hosts, stack.swarm.managers)
-        jobs = await objects.find_by_name(client, "/services", name)
-        await _remove(client, jobs.values())
+    async def remove_job(hosts: Hosts) -> None:
+        await _remove_named(SwarmClient(hosts, stack.swarm.managers), name)
 
-    problem = ""
-    # If this process is killed or disconnected, the manager removes the job.
-    with openssh.run_afterwards(
-        environment, location.leader, f"docker service rm {name}"
-    ):
+    with cleanup:
+        # If this process is killed or disconnected, the manager removes the job.
+        run_afterwards(location.leader, f"docker service rm {name}")
         try:
-            task = stack.connect(start)
-            if container := Task(task).container_id:
-                host = location.hosts[task["NodeID"]]
-                problem = _copy_output(environment, host, container)
-            code = stack.connect(finish)
+            task, streams = stack.connect(start)
+            if not streams.relay(environment, Task(task).container_id):
+                raise operate.ToolError(
+                    f"The connection to the command on {streams.host} was lost. "
+                    "Its input and output may be incomplete."
+                )
+            return stack.connect(finish)
         finally:
-            stack.connect(clean_up)
+            stack.connect(remove_job)
 
-    # Check stdin again: a slow producer may write to the pipe only after the command has started.
-    if terminal.has_redirected_input():
-        problem = "it did not receive the piped input"
-    if problem:
-        raise operate.ToolError(
-            f"The command exited with code {code}, but {problem}. {advice}"
+
+def _explain_volumes(
+    stack: Stack, service: ApiObject, volumes: Volumes, host: str
+) -> None:
+    """Name the data that the job does not mount, or that differs from host to host."""
+    sources = [mount["Source"] for mount in Service(service).mounts if _has_data(mount)]
+    if volumes is not Volumes.NONE:
+        for source in homes.list_data(service, homes.Kind.HOST):
+            terminal.log(f"The command uses the copy of {source} on {host}.")
+    elif sources:
+        terminal.log(
+            f"The command does not mount {', '.join(sources)}. If it needs these files, "
+            f"add {stack.hints.option('VOLUMES', True)} "
+            f"or {stack.hints.option('WRITE_VOLUMES', True)}."
         )
-    return code
 
 
-def _copy_output(environment: openssh.Environment, host: str, container: str) -> str:
-    """Print a container's log as it is written.
+async def _choose_node(
+    stack: Stack, client: SwarmClient, service: ApiObject, name: str
+) -> str:
+    """Return the ID of a node that may run a service and already has its image."""
+    _, found, nodes = await convergence.read_service(client, service["ID"])
+    active = [node["ID"] for node in nodes if node["Spec"]["Availability"] == "active"]
+    for task in judgement.list_alive(found, nodes):
+        has_image = Service(Task(task).spec).image == Service(service).image
+        if has_image and Task(task).keeps_running and task["NodeID"] in active:
+            return str(task["NodeID"])
 
-    Return a description of any truncation or corruption, or an empty string if the log is intact.
-    """
-    problem = ""
-    size = 0
-    is_redirected = not sys.stdout.isatty()
+    # Swarm selects a node and pulls the image for this job, whose program does not exist.
+    container = {"Image": Service(service).image, "Command": ["exit 1"]}
+    spec = Service(make_spec(service, name, [])).copy_with("ContainerSpec", container)
+    task = await _start_job(stack, client, spec)
+    if Task(task).state == "rejected":
+        raise await _explain_failure(client, task)
+    await _remove_named(client, name)
+    return str(task["NodeID"])
 
-    def show(line: str) -> None:
-        nonlocal problem, size
-        size += len(line.encode()) + _LOG_HEADER_BYTES
-        if is_redirected and _NOT_TEXT.search(line):
-            problem = "its output is damaged, because 'run' can only pass UTF-8 text"
-        terminal.show(line)
 
-    if openssh.read_lines(environment, host, f"docker logs --follow {container}", show):
-        terminal.log("The output is cut off. Waiting for the command to exit.")
-        return "its output is incomplete"
-    if size >= _LOG_BYTES:
-        return "its output is too large for Docker's log, and may be incomplete"
-    return problem
+async def _start_job(stack: Stack, client: SwarmClient, spec: ApiObject) -> ApiObject:
+    """Create a job, and return its task once that is running or has ended."""
+    job = await client.request(
+        "POST",
+        "/services/create",
+        body=spec,
+        registry_auth=state.find_pull_login(stack.export, Service(spec).image),
+    )
+    return await _wait_for_task(client, job["ID"], ("running", *_ENDED))
+
+
+async def _explain_failure(client: SwarmClient, task: ApiObject) -> operate.ToolError:
+    reason = Task(task).error or f"its task is {Task(task).state}"
+    cause = await explanations.quote_pull_error(client, [task])
+    return operate.ToolError(f"The command did not finish: {reason}.{cause}")
 
 
 async def _wait_for_task(
@@ -208,6 +250,11 @@ async def _list_forgotten(client: SwarmClient) -> list[ApiObject]:
     services = await client.request("GET", "/services") or []
     jobs = [one for one in services if names.RUN_LABEL in Service(one).labels]
     return [job for job in jobs if job["ID"] in old]
+
+
+async def _remove_named(client: SwarmClient, name: str) -> None:
+    jobs = await objects.find_by_name(client, "/services", name)
+    await _remove(client, jobs.values())
 
 
 async def _remove(client: SwarmClient, jobs: Iterable[ApiObject]) -> None:

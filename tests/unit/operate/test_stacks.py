@@ -34,10 +34,10 @@ _EXPORTS = {"backups": [False], "context-rm": [], "names": [False], "url": [Fals
 
 
 # test_fit.py counts for `fit`, which needs hosts that report their use, and test_run.py
-# for `run`.
+# for `run`. test_cp.py counts for `cp`.
 @pytest.mark.usefixtures("home", "sandbox_shell")
 @pytest.mark.parametrize(
-    "name", sorted(LOOKING - {"fit", "page", "pulumi", "run", "setup"})
+    "name", sorted(LOOKING - {"cp", "fit", "page", "pulumi", "run", "setup"})
 )
 def test_a_command_that_only_looks_reads_the_state_once(name, monkeypatch):
     monkeypatch.setenv("SANDBOX_RECORD_ONLY", "1")

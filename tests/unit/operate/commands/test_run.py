@@ -2,7 +2,6 @@
 
 import copy
 import datetime
-import os
 import subprocess
 import sys
 
@@ -11,7 +10,8 @@ import pytest
 from azure_swarm import operate
 from azure_swarm.cli import parsing
 from azure_swarm.cli.commands import run
-from azure_swarm.engine_api import Service, Task
+from azure_swarm.engine_api import Service
+from azure_swarm.operate.access import pipes
 from azure_swarm.operate.health import inspection
 from azure_swarm.operate.hosts import one_off
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -53,12 +53,36 @@ def provider(home):
     return running
 
 
-def deploy(provider, entrypoint, image="web@sha256:1"):
-    """Return a stack whose service has no task. In memory, the entrypoint decides all."""
+@pytest.fixture(autouse=True)
+def without_pipes(provider, monkeypatch):
+    """Make a job wait for the relay, and then exit as its entrypoint says.
+
+    Hosts in memory have no named pipes. tests/installed tests those on real hosts.
+    """
+    entrypoint = []
+    real_relay = pipes.Pipes.relay
+
+    async def create(_pipes, _hosts, container):
+        entrypoint[:] = container["Command"]
+        return {**container, "Command": ["sleep 1000"]}
+
+    def relay(*arguments):
+        *_, task = provider.swarm.objects.tasks.values()
+        task["Status"]["State"] = "complete"
+        if code := int(entrypoint[0].removeprefix("exit ")):
+            task["Status"].update(State="failed", Err=f"task: non-zero exit ({code})")
+        return real_relay(*arguments)
+
+    monkeypatch.setattr(pipes.Pipes, "create", create)
+    monkeypatch.setattr(pipes.Pipes, "relay", relay)
+
+
+def deploy(provider, entrypoint, image="web@sha256:1", replicas=0):
+    """Return a stack with one service. In memory, the entrypoint decides all."""
     container = {"Image": image, "Command": [entrypoint]}
     spec = {
         "TaskTemplate": {"ContainerSpec": container},
-        "Mode": {"Replicated": {"Replicas": 0}},
+        "Mode": {"Replicated": {"Replicas": replicas}},
     }
     provider.create("Service", {"name": "shop_web", "spec": spec})
     return open_stack(test_sessions.make_stack(), connect=connect_to(provider))
@@ -97,7 +121,7 @@ def test_the_exit_code_is_that_of_the_command_and_nothing_stays(provider, code):
 def test_a_command_that_cannot_start_is_explained(provider):
     stack = deploy(provider, "exit 0", "missing@sha256:1")
 
-    with pytest.raises(operate.ToolError, match="its end: No such image: missing"):
+    with pytest.raises(operate.ToolError, match="not finish: No such image: missing"):
         run.run(stack, "web", "anything", [])
 
     assert list_services(provider) == ["shop_web"]
@@ -165,6 +189,7 @@ def test_a_forgotten_job_is_not_in_the_status_and_goes_later(provider, minutes, 
             ["echo", "$HOME", "", "-s", "--"],
         ),
         (["-s", "prod", "web", "--", "set", "a(b)"], ["set", "a(b)"]),
+        (["--rm", "-T", "web", "--", "ls", "-t"], ["ls", "-t"]),
         (["web", "--", "ls | wc"], ["sh", "-c", "ls | wc"]),
         (["--service=web", "--cmd=ls 'a b'"], ["ls", "a b"]),
     ],
@@ -176,7 +201,7 @@ def test_arguments_stay_as_typed(words, arguments, monkeypatch):
 
     given = run.run(stack, options["service"], options["cmd"], options["words"])
 
-    assert given == ("web", arguments)
+    assert given[:2] == ("web", arguments)
 
 
 @pytest.mark.parametrize(
@@ -187,80 +212,46 @@ def test_there_must_be_one_command(cmd, words):
         run.run(open_stack(test_sessions.make_stack()), "web", cmd, words)
 
 
-@pytest.fixture
-def run_with_log(provider, home, monkeypatch):
-    """Return a function that calls `run` with a script in place of `docker logs`."""
-    monkeypatch.setattr(Task, "container_id", "1a2b", raising=False)
-    test_sessions.write_program(home, "ssh", test_sessions.RUN_HERE)
-
-    def call(script):
-        test_sessions.write_program(
-            home, "docker", f'[ "$1" = logs ] || exit\n{script}'
-        )
-        return run.run(deploy(provider, "exit 0"), "web", "anything", [])
-
-    return call
-
-
 @pytest.mark.parametrize(
-    ("script", "problem"),
+    ("volumes", "read_only"),
     [
-        (r"printf '\037\213'", "damaged"),
-        (r"printf '\357\277\275'", "damaged"),
-        (r"printf 'tar\000\000'", "damaged"),
-        ("echo half; exit 1", "incomplete"),
-        ("printf %1000s x", "too large"),
+        (one_off.Volumes.READ, [True, True, True]),
+        (one_off.Volumes.WRITE, [None, None, True]),
     ],
 )
-def test_altered_output_is_a_failure(run_with_log, monkeypatch, script, problem):
-    monkeypatch.setattr(one_off, "_LOG_BYTES", 1000)
+def test_volumes_are_writable_only_on_request(volumes, read_only):
+    job = Service(one_off.make_spec(_OWNER, "job", ["ls"], volumes))
 
-    with pytest.raises(operate.ToolError, match=f"code 0, .* is {problem}.* exec "):
-        run_with_log(script)
-
-
-def test_text_passes_unchanged_with_dev_null_as_input(
-    run_with_log, monkeypatch, capsys
-):
-    with open(os.devnull) as stdin:
-        monkeypatch.setattr(sys, "stdin", stdin)
-
-        assert run_with_log(r"printf 'Zoë\r\n\n'") == 0
-
-    assert capsys.readouterr().out == "Zoë\r\n\n"
+    assert [mount.get("ReadOnly") for mount in job.mounts] == read_only
 
 
-@pytest.fixture
-def stdin_pipe(tmp_path, monkeypatch):
-    """Make stdin an empty pipe that stays open, and return its path."""
-    os.mkfifo(tmp_path / "pipe")
-    with open(os.open(tmp_path / "pipe", os.O_RDWR)) as stdin:
-        monkeypatch.setattr(sys, "stdin", stdin)
-        yield tmp_path / "pipe"
+def test_a_lost_connection_fails_even_if_the_command_succeeds(provider, home):
+    test_sessions.write_program(home, "ssh", "exit 255")
+
+    with pytest.raises(operate.ToolError, match=r"was lost.* may be incomplete"):
+        run.run(deploy(provider, "exit 0"), "web", "anything", [])
+
+    assert list_services(provider) == ["shop_web"]
 
 
-def test_an_empty_pipe_is_not_input(run_with_log, stdin_pipe):
-    assert run_with_log("true") == 0
+def test_output_is_not_decoded(provider, home, capfdbinary):
+    script = r"""case "$4" in *'docker wait'*) printf '\037\213\000\r';; esac"""
+    test_sessions.write_program(home, "ssh", script)
+
+    assert run.run(deploy(provider, "exit 0"), "web", "anything", []) == 0
+    assert capfdbinary.readouterr().out == b"\x1f\x8b\x00\r"
 
 
-def test_input_that_arrives_late_is_a_failure(run_with_log, stdin_pipe):
-    with pytest.raises(operate.ToolError, match="did not receive the piped input"):
-        run_with_log(f"echo late > {stdin_pipe}")
+def test_the_job_runs_beside_a_task_of_its_service(provider, monkeypatch):
+    stack = deploy(provider, "sleep 1000", replicas=1)
+    nodes = []
 
+    def relay(*_arguments):
+        nodes.extend(task["NodeID"] for task in provider.swarm.objects.tasks.values())
+        raise KeyboardInterrupt
 
-def test_piped_input_is_refused_and_left_unread(run_with_log, stdin_pipe, provider):
-    stdin_pipe.write_text("select 1;\n")
+    monkeypatch.setattr(pipes.Pipes, "relay", relay)
+    with pytest.raises(KeyboardInterrupt):
+        run.run(stack, "web", "anything", [])
 
-    with pytest.raises(operate.ToolError, match=r"nothing was started.* exec "):
-        run_with_log("true")
-
-    assert provider.swarm.objects.tasks == {}
-    assert sys.stdin.readline() == "select 1;\n"
-
-
-def test_a_file_as_input_is_refused(run_with_log, monkeypatch):
-    with open(__file__) as stdin:
-        monkeypatch.setattr(sys, "stdin", stdin)
-
-        with pytest.raises(operate.ToolError, match="nothing was started"):
-            run_with_log("true")
+    assert nodes == [nodes[0]] * 2

@@ -1,0 +1,180 @@
+"""Copy files to or from a service or volume, or from a backup.
+
+One argument is SERVICE:PATH or VOLUME:PATH. The other is a local path, or `-` for a tar
+stream. As with `docker compose cp`, a source that ends in `/.` copies a folder's
+contents. New files belong to the owner of the folder that they are copied into.
+
+Examples:
+    azure-swarm cp ./uploads/. web:/app/uploads
+    azure-swarm cp shop_data:/ ./data
+    azure-swarm cp --from latest web:/app/uploads/logo.png .
+"""
+
+import os
+import re
+import shlex
+import sys
+from collections.abc import Sequence
+
+from azure_swarm import operate
+from azure_swarm.cli.commands import Command, Option, Subject, Switch, restore
+from azure_swarm.engine_api import homes
+from azure_swarm.operate import terminal
+from azure_swarm.operate.access import archives, openssh, remote_paths, transfers
+from azure_swarm.operate.azure import backups
+from azure_swarm.operate.stacks import Stack
+from azure_swarm.providers.swarm.transport.hosts import Hosts
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import snapshots
+from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
+
+COMMAND = Command(
+    Subject.ENTER,
+    options=[
+        Option("--from", "the backup to read from, or 'latest'", parameter="backup"),
+        Option("--index", "the replica; default: copy to all, and from the first"),
+        Option("--chown", "the owner of the copied files, as UID:GID"),
+        Switch("--archive", "keep the source's numeric owners", short="-a"),
+        Switch("--follow-link", "follow the source if it is a link", short="-L"),
+    ],
+    words="SOURCE DESTINATION",
+)
+_REMOTE = re.compile(r"(\w[\w.-]*):/*(.*)", re.DOTALL)
+
+
+def run(
+    stack: Stack,
+    words: Sequence[str],
+    backup: str = "",
+    index: str = "",
+    chown: str = "",
+    archive: bool = False,
+    follow_link: bool = False,
+) -> int:
+    """Copy files between this machine and a service, a volume or a backup."""
+    local, name, path, is_upload = _parse_paths(words)
+    if not re.fullmatch("[0-9]*", index):
+        raise operate.OptionError("INDEX", "a replica's number, such as 1", index)
+    if backup and is_upload:
+        raise operate.ToolError("With --from, the destination must be a local path.")
+
+    source_name = os.path.basename((local if is_upload else path).rstrip("/"))
+    if source_name in ("", "..") or (is_upload and local == transfers.STREAM):
+        source_name = "."
+    transfer = transfers.Transfer(
+        openssh.read(stack),
+        _resolve_local(stack, local, is_upload),
+        source_name,
+        follows_link=follow_link,
+        # As with tar, only root can keep the owners on this machine.
+        keeps_owner=archive and (is_upload or os.geteuid() == 0),
+        owner=_parse_owner(chown),
+    )
+
+    async def find(hosts: Hosts) -> list[remote_paths.RemotePath]:
+        client = SwarmClient(hosts, stack.swarm.managers)
+        return await remote_paths.find(stack, client, name, path, int(index or 0))
+
+    stack.require_swarm()
+    if backup:
+        _download_backup(stack, transfer, name, path, backup)
+    elif is_upload:
+        _upload(transfer, stack.connect(find))
+    else:
+        source, *_ = stack.connect(find)
+        command = transfers.make_command(transfer.make_sender(source.path), source)
+        operate.run(transfer.download(source.host, command))
+    return 0
+
+
+def _parse_paths(words: Sequence[str]) -> tuple[str, str, str, bool]:
+    """Return the local path, the service or volume, its path, and whether this is an upload."""
+    paths = [word for word in words if word not in ("--", "--all")]
+    match [_REMOTE.fullmatch(path) or path for path in paths]:
+        case [str(local), re.Match() as remote] if local:
+            return local, remote[1], f"/{remote[2]}", True
+        case [re.Match() as remote, str(local)] if local:
+            return local, remote[1], f"/{remote[2]}", False
+    raise operate.ToolError(
+        "'cp' needs one local path and one SERVICE:PATH or VOLUME:PATH; "
+        f"got '{shlex.join(words)}'. Start a local path with ./ if it contains a colon."
+    )
+
+
+def _parse_owner(text: str) -> archives.Owner | None:
+    if not text:
+        return None
+    if not re.fullmatch("[0-9]{1,9}(:[0-9]{1,9})?", text):
+        raise operate.OptionError("CHOWN", "a numeric UID:GID, such as 33:33", text)
+    user, _, group = text.partition(":")
+    return int(user), int(group or user)
+
+
+def _resolve_local(stack: Stack, local: str, is_upload: bool) -> str:
+    """Return the absolute form of the local path, or raise an error if it is unusable."""
+    if local == transfers.STREAM:
+        if (sys.stdin if is_upload else sys.stdout).isatty():
+            raise operate.ToolError("The path - is a tar stream. Redirect or pipe it.")
+        return local
+    path = os.path.join(stack.project.start, local)
+    if is_upload and not (os.path.isfile(path) or os.path.isdir(path)):
+        raise operate.ToolError(
+            f"The source must be an existing file or folder; got '{local}'."
+        )
+    return path
+
+
+def _upload(
+    transfer: transfers.Transfer, targets: Sequence[remote_paths.RemotePath]
+) -> None:
+    """Copy to every replica, but only once to a volume that replicas share."""
+    distinct: dict[str, remote_paths.RemotePath] = {}
+    for target in targets:
+        storage = remote_paths.get_storage(target.service or {}, target.path)
+        keys = {homes.Kind.NOWHERE: target.root, homes.Kind.HOST: target.host}
+        distinct.setdefault(keys.get(storage, "shared"), target)
+
+    if len(distinct) > 1 and transfer.local == transfers.STREAM:
+        raise operate.ToolError(
+            "A tar stream can be copied to only one replica. Select it with --index."
+        )
+    for target in distinct.values():
+        transfer.upload(target)
+
+
+def _download_backup(
+    stack: Stack, transfer: transfers.Transfer, name: str, path: str, backup: str
+) -> None:
+    """Copy a path from a backup, without changing the volume or stopping a service."""
+    place = backups.require_disk(stack)
+
+    async def download(hosts: Hosts) -> None:
+        client = SwarmClient(hosts, stack.swarm.managers)
+        found = await remote_paths.resolve_name(stack, client, name)
+        volume, inner_path = remote_paths.require_volume(
+            found, path, "backups contain only volumes"
+        )
+        async with stack.cloud.open_manager() as azure:
+            available = await backups.list_all(
+                azure, snapshots.get_group(place["diskId"])
+            )
+            snapshot = _choose_backup(available, backup)
+            terminal.log(f"Reading {volume} from {snapshot.name}.")
+            host = HostDisk(client, place["host"])
+            await host.begin_restore()
+            command = host.make_backup_command(volume, transfer.make_sender(inner_path))
+            async with restore.attach(azure, host, place, snapshot):
+                await transfer.download(place["host"], command)
+
+    stack.connect(download)
+
+
+def _choose_backup(
+    available: Sequence[snapshots.Snapshot], name: str
+) -> snapshots.Snapshot:
+    """Return the named snapshot. `latest` skips the snapshots that updates have taken."""
+    for snapshot in available:
+        if name == snapshot.name or (name == "latest" and not snapshot.is_of_update):
+            return snapshot
+    names = ", ".join(snapshot.name for snapshot in available) or "there are none"
+    raise operate.OptionError("FROM", f"one of the backups ({names})", name)
