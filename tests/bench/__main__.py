@@ -26,6 +26,7 @@ SCENES = {
         "unchanged-up": everyday.measure_unchanged_up,
         "status": everyday.measure_status,
         "logs": everyday.measure_logs,
+        "cp": everyday.measure_cp,
         "disk-move": everyday.measure_disk_move,
     },
     large.open_scene: {

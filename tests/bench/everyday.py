@@ -6,7 +6,9 @@ import itertools
 import json
 import os
 import re
+import shlex
 import subprocess
+import tempfile
 import threading
 import time
 import urllib.request
@@ -16,6 +18,7 @@ from unittest import mock
 import yaml
 
 from azure_swarm import setup
+from azure_swarm.engine_api.disk import FOLDER
 from azure_swarm.operate import clouds, projects, stacks
 from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.transport import waiting as deadlines
@@ -69,8 +72,12 @@ class Notes:
 
     def run_on(self, host: str, command: str) -> commands.Run:
         """Run a command on a host with OpenSSH, through the jump host."""
+        return self.run(*self.make_ssh(host, command))
+
+    def make_ssh(self, host: str, command: str) -> list[str]:
+        """Return the arguments with which OpenSSH runs a command on a host."""
         config = self._home / ".ssh/azure-swarm/notes-dev/config"
-        return self.run("ssh", "-F", str(config), f"{host}.notes-dev", command)
+        return ["ssh", "-F", str(config), f"{host}.notes-dev", command]
 
     def export(self) -> dict:
         """Return the state with its secrets."""
@@ -212,6 +219,49 @@ def _compare_with_docker(notes: Notes, words: list[str], command: str) -> Result
         dockers.append(notes.run_on("manager-0", command).seconds)
     first = Figure(f"`{' '.join(words)}`", ours)
     return Result(words[0], first, Figure(f"`{command}` over SSH", dockers), 2)
+
+
+def measure_cp(notes: Notes) -> list[Result]:
+    """Compare `cp` of 1 GB in both directions with `tar` over the same SSH route."""
+    commands.log("Measuring: cp and tar")
+    host = state.find_disk(notes.export())["host"]
+    volume = f"{FOLDER}/notes_data"
+    receiver = shlex.join(notes.make_ssh(host, f"sudo tar -C {volume} -x"))
+    sender = shlex.join(notes.make_ssh(host, f"sudo tar -C {volume} -c large"))
+    runs = {"cp": [], "tar": []}
+
+    def shell(line: str) -> commands.Run:
+        return notes.run("bash", "-eo", "pipefail", "-c", line)
+
+    with tempfile.TemporaryDirectory() as folder:
+        shell(f"mkdir {folder}/back; head -c 1GB /dev/urandom >{folder}/large")
+        lines = {
+            "cp": [
+                f"azure-swarm cp {folder}/large notes_data:/",
+                f"azure-swarm cp notes_data:/large {folder}/back",
+            ],
+            "tar": [
+                f"tar -C {folder} -c large | {receiver}",
+                f"{sender} | tar -C {folder}/back -x",
+            ],
+        }
+        for tool in list(lines) * notes.runs:
+            for line in lines[tool]:
+                # One copy's delayed writes must not slow down the next copy.
+                os.sync()
+                runs[tool].append(shell(line))
+            shell(f"cd {folder}; cmp large back/large; rm back/large")
+            notes.run_on(host, f"sudo rm {volume}/large")
+
+    results = []
+    for first, name, direction in ((0, "cp", "to"), (1, "cp-download", "from")):
+        ours = [run.seconds for run in runs["cp"][first::2]]
+        plain = [run.seconds for run in runs["tar"][first::2]]
+        figure = Figure(f"`cp` of 1 GB {direction} a volume", ours)
+        results.append(Result(name, figure, Figure("`tar` over SSH", plain), 1.3))
+    peak = max(run.megabytes for run in runs["cp"])
+    memory = Figure("the largest local process of any `cp`", [peak], "MB")
+    return [*results, Result("cp-memory", memory, Figure("the limit", [200], "MB"), 1)]
 
 
 def measure_disk_move(notes: Notes) -> list[Result]:
