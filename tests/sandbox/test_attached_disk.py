@@ -220,6 +220,7 @@ def test_the_copy_of_a_volume_does_not_run_its_job_again(environment):
     assert environment.read_rows(front).count("job") == 2
 
 
+@pytest.mark.long
 def test_nothing_stops_if_the_disk_is_there(environment):
     before = environment.find_task()
 
@@ -229,6 +230,7 @@ def test_nothing_stops_if_the_disk_is_there(environment):
     assert _SNAPSHOT not in environment.messages
 
 
+@pytest.mark.long
 def test_nothing_stops_while_another_container_uses_the_disk(environment):
     before = environment.find_task()
     environment.front.run(
@@ -242,6 +244,7 @@ def test_nothing_stops_while_another_container_uses_the_disk(environment):
     assert environment.find_task() == before
 
 
+@pytest.mark.long
 def test_a_copy_keeps_its_owner_and_overwrites_nothing(environment):
     front = environment.front
     front.run(f"cd {disk.FOLDER} && mkdir empty used && echo disk >used/file")
@@ -360,15 +363,72 @@ def test_the_disk_leaves_a_host_that_hangs_and_one_that_is_lost(environment):
     assert azure.read(environment.disk)["managedBy"] == front.resource.id
 
 
-def test_a_host_in_memory_keeps_volumes_as_a_real_one_does(environment):
-    front = environment.front
-    environment.bring(front)
-    real = volume_contract.RealHost(front, _Hosts(front))
+@pytest.fixture(scope="module")
+def real_host(environment):
+    """The first host, with the data disk mounted."""
+    environment.bring(environment.front)
+    return volume_contract.RealHost(environment.front, _Hosts(environment.front))
 
-    answers = virtual_time.run_in_real_time(volume_contract.play(real))
+
+def test_a_host_in_memory_keeps_volumes_as_a_real_one_does(real_host):
+    answers = virtual_time.run_in_real_time(volume_contract.play(real_host))
 
     in_memory = volume_contract.play(volume_contract.MemoryHost())
     assert virtual_time.run(in_memory) == answers
+
+
+@pytest.mark.long
+def test_an_import_keeps_files_and_owners_also_in_memory(real_host):
+    answers = virtual_time.run_in_real_time(volume_contract.play_imports(real_host))
+
+    assert answers["owners"] == ["0:0", "999:998", "999:998", "999:998"]
+    in_memory = volume_contract.play_imports(volume_contract.MemoryHost())
+    assert virtual_time.run(in_memory) == answers
+
+
+def test_only_a_retained_anonymous_volume_outlives_its_task_also_in_memory(real_host):
+    play = volume_contract.play_image_volumes
+
+    answers = virtual_time.run_in_real_time(play(real_host))
+
+    assert answers["with files"] == {"/kept", "/seeded"}
+    assert answers["written"] == {"/kept"}
+    assert answers["remaining"] == {"/kept", "/named"}
+    assert virtual_time.run(play(volume_contract.MemoryHost())) == answers
+
+
+@pytest.mark.long
+def test_a_symbolic_link_as_subpath_does_not_leave_its_volume(environment, real_host):
+    front = environment.front
+    front.run("mkdir -p /srv/outside/sub && echo host >/srv/outside/sub/file")
+    front.run(
+        "docker run --rm --network none -v links:/data tools "
+        "/busybox ln -s /srv/outside /data/link"
+    )
+    run = virtual_time.run_in_real_time
+
+    run(real_host.disk.import_files("links", "link", "followed"))
+    run(real_host.disk.import_files("links", "", "whole"))
+
+    assert run(real_host.disk.probe("links", "link/sub")).fingerprint == ""
+    assert not front.succeeds(f"test -e {disk.FOLDER}/followed")
+    assert front.run(f"readlink {disk.FOLDER}/whole/link").strip() == "/srv/outside"
+
+
+@pytest.mark.long
+def test_a_numeric_user_can_write_to_the_volume_that_it_owns(environment, real_host):
+    # The image has /etc, whose owner Docker would copy without `volume-nocopy`.
+    write = (
+        "docker run --rm --network none --user 1000:1000 --mount "
+        "source=owned,target=/etc,volume-nocopy,volume-opt=type=none,volume-opt=o=bind,"
+        f"volume-opt=device={disk.FOLDER}/owned tools /busybox touch /etc/file"
+    )
+    virtual_time.run_in_real_time(real_host.disk.take(["owned", "unowned"]))
+
+    virtual_time.run_in_real_time(real_host.disk.set_owner("owned", "1000:1000"))
+
+    assert environment.front.succeeds(write)
+    assert not environment.front.succeeds(write.replace("owned", "unowned"))
 
 
 def test_the_disk_stays_when_its_machine_is_deleted(environment):

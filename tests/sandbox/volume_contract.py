@@ -3,13 +3,14 @@
 test_attached_disk.py compares the answers. Both hosts have mounted the disk.
 """
 
+import asyncio
 import copy
 import re
 import shlex
 
 import pytest
 
-from azure_swarm.engine_api import disk
+from azure_swarm.engine_api import Task, disk
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
@@ -18,6 +19,8 @@ from tests.doubles import memory_swarm, memory_volumes
 _TIME = re.compile(r"\.\d{14}")
 _SHARE = {"type": "nfs", "o": "addr=127.0.0.1", "device": ":/share"}
 _NAMES = ["c-plain", "c-bound", "c-both", "c-disk", "c-share", "c-empty", "c-none"]
+_SERVICE = "c-images"
+_IMAGE_VOLUMES = ["/kept", "/seeded", "/named", "/named/below", "/memory"]
 
 
 def _bind(folder):
@@ -32,8 +35,35 @@ class RealHost:
     """A machine of the sandbox that has the image `tools`."""
 
     def __init__(self, machine, hosts):
-        self.disk = HostDisk(SwarmClient(hosts, [machine.name]), machine.name)
+        self.client = SwarmClient(hosts, [machine.name])
+        self.disk = HostDisk(self.client, machine.name)
         self._machine = machine
+
+    async def create_image(self):
+        """Return the container spec of an image with volumes, which writes to /kept."""
+        self._machine.run(
+            "mkdir /seeded && echo image >/seeded/file && tar -C / -c busybox seeded | "
+            f"docker import --change 'VOLUME {' '.join(_IMAGE_VOLUMES)}' - volumes"
+        )
+        image = self._machine.run("docker images -q --no-trunc volumes").strip()
+        write = "echo row >>/kept/rows"
+        script = f"trap '{write}; exit' TERM; {write}; /busybox sleep 600 & wait"
+        command = ["/busybox", "sh", "-c", script]
+        return {"Image": image, "Command": command}
+
+    def has_volume(self, volume):
+        return self._machine.succeeds(f"docker volume inspect {volume}")
+
+    def put(self, source, subpath):
+        """Add a row to a subfolder of a volume or a host folder. User 999 owns both."""
+        path = f"/data/{subpath}"
+        self._machine.run(
+            f"docker run --rm --network none -v {source}:/data tools /busybox sh -c "
+            f"'mkdir -p {path}; echo row >>{path}/rows; chown -R 999:998 {path}'"
+        )
+
+    def read_owner(self, path):
+        return self._machine.run(f"stat -c %u:%g {disk.FOLDER}/{path}").strip()
 
     def create(self, volume, options):
         flags = [f"--opt={key}={value}" for key, value in options.items()]
@@ -71,9 +101,29 @@ class MemoryHost:
     def __init__(self):
         machines = memory_swarm.Machines("host")
         machines.volumes.mounted_on = "host"
-        self.disk = HostDisk(SwarmClient(machines, ["host"]), "host")
+        self.client = SwarmClient(machines, ["host"])
+        self.disk = HostDisk(self.client, "host")
         self._volumes = machines.volumes
         self._files = machines.all["host"].files
+
+    async def create_image(self):
+        engine = await self.client.hosts.engine("host")
+        await engine.request("POST", "/swarm/init", body={})
+        self._volumes.images["volumes"] = _IMAGE_VOLUMES
+        self._volumes.image_files = {"/seeded"}
+        self._volumes.unwritten = {*_IMAGE_VOLUMES, "/unnamed"} - {"/kept"}
+        return {"Image": "volumes:latest"}
+
+    def has_volume(self, volume):
+        return volume in self._files.volumes
+
+    def put(self, source, subpath):
+        self._volumes.put_on_host("host", source, subpath=subpath)
+        root = self._files.find_folder(source) or self._files.folders[source]
+        root.find(subpath).owner = "999:998"
+
+    def read_owner(self, path):
+        return memory_volumes.Folder(children=self._volumes.disk).find(path).owner
 
     def create(self, volume, options):
         self._files.volumes[volume] = memory_volumes.Volume(options=options)
@@ -81,6 +131,8 @@ class MemoryHost:
     def make_folder(self, path):
         if path.startswith(disk.FOLDER):
             self._volumes.disk[path.rpartition("/")[2]] = memory_volumes.Folder()
+        else:
+            self._files.create_folder(path)
 
     def write(self, volume, options):
         try:
@@ -172,6 +224,140 @@ async def play(host):
     await host.disk.swap("c-back")
     seen["rows of a kept folder"] = host.write("c-back", _on_disk("c-back"))
     return seen
+
+
+async def play_imports(host):
+    """Return a host's results for probing, importing and owning folders."""
+    seen = {}
+    host.put("/srv/i-bind", "a/b")
+    host.put("i-local", "a")
+    host.put("i-local", "other")
+    host.make_folder("/srv/i-empty/mount-point")
+    seen["only folders"] = await host.disk.probe("/srv/i-empty")
+    seen["missing folder"] = await host.disk.probe("/srv/i-none")
+    seen["missing volume"] = await host.disk.probe("i-none")
+    seen["missing subpath"] = await host.disk.probe("i-local", "none")
+
+    sources = {
+        "i-one": ("/srv/i-bind", ""),
+        "i-two": ("i-local", "a"),
+        "i-three": (f"{disk.FOLDER}/i-one", "a/b"),
+    }
+    for volume, source in sources.items():
+        before = await host.disk.probe(*source)
+        await host.disk.import_files(*source, volume)
+        imported = await host.disk.probe(f"{disk.FOLDER}/{volume}")
+        assert imported.fingerprint == before.fingerprint != ""
+        assert await host.disk.probe(*source) == before
+        seen[f"size of {volume}"] = 0 < imported.kib < 100
+    seen["owners"] = [host.read_owner(path) for path in (*sources, "i-one/a/b")]
+    seen["imported rows"] = host.write("i-three", _on_disk("i-three"))
+    changed = await host.disk.probe(f"{disk.FOLDER}/i-three")
+    assert changed.fingerprint != imported.fingerprint
+    seen["a link to the data disk"] = await host.disk.probe("i-three")
+
+    await host.disk.import_files("i-none", "", "i-three")
+    seen["rows after importing nothing"] = host.write("i-three", {})
+    host.start("i-user", "i-three")
+    seen["in use"] = await _read_refusal(
+        host.disk.import_files("i-local", "", "i-three")
+    )
+    host.remove("i-user")
+
+    await host.disk.take(["i-new", "i-no-group"])
+    owners = {"i-new": "1000:1001", "i-no-group": "1000", "i-two": "1000:1001"}
+    for volume, owner in owners.items():
+        await host.disk.set_owner(volume, owner)
+        seen[f"owner of {volume}"] = host.read_owner(volume)
+    return seen
+
+
+async def play_image_volumes(host):
+    """Return what a host reports about a task's anonymous volumes until the task is removed."""
+    seen = {}
+    container = await _start_service(host)
+    volumes = {
+        mount["Destination"]: mount["Name"]
+        for mount in container["Mounts"]
+        if mount["Type"] == "volume"
+    }
+    seen["names"] = {
+        path: re.sub("^[0-9a-f]{64}$", "anonymous", name)
+        for path, name in volumes.items()
+    }
+    await _wait_for(lambda: host.disk.is_written(container["Id"], volumes["/kept"]))
+    seen["written"] = {
+        path
+        for path, name in volumes.items()
+        if await host.disk.is_written(container["Id"], name)
+    }
+    seen["with files"] = {
+        path for path, name in volumes.items() if (await host.disk.probe(name)).kib
+    }
+
+    await host.disk.retain(container["Id"], volumes["/kept"])
+    service = f"/services/{container['Labels']['com.docker.swarm.service.id']}"
+    await host.client.change(service, disk.pause)
+
+    async def is_removed():
+        paths = ("/seeded", "/unnamed", "/named/below")
+        containers = await _list_containers(host, {"all": "1"})
+        return not containers and not any(
+            host.has_volume(volumes[path]) for path in paths
+        )
+
+    await _wait_for(is_removed)
+    await host.disk.retain(container["Id"], volumes["/kept"])
+    seen["remaining"] = {path for path in volumes if host.has_volume(volumes[path])}
+    await host.disk.import_files(volumes["/kept"], "", "c-kept")
+    seen["imported rows"] = host.write("c-kept", _on_disk("c-kept"))
+    seen["written without a container"] = await host.disk.is_written(
+        container["Id"], volumes["/kept"]
+    )
+    await _read_refusal(host.disk.retain(container["Id"], volumes["/seeded"]))
+    await host.client.request("DELETE", service)
+    return seen
+
+
+async def _start_service(host):
+    """Start a service whose image declares volumes, and return its container."""
+    mounts = [
+        {"Type": "volume", "Source": "c-named", "Target": "/named"},
+        {"Type": "volume", "Target": "/unnamed"},
+        {"Type": "tmpfs", "Target": "/memory"},
+    ]
+    template = {
+        "ContainerSpec": {**await host.create_image(), "Mounts": mounts},
+        "Placement": {"Constraints": ["node.role==manager"]},
+    }
+    mode = {"Replicated": {"Replicas": 1}}
+    spec = {"Name": _SERVICE, "TaskTemplate": template, "Mode": mode}
+    await host.client.request("POST", "/services/create", body=spec)
+    (container,) = await _wait_for(lambda: _list_containers(host, {}))
+
+    async def has_task():
+        tasks = await host.client.request("GET", "/tasks")
+        return container["Id"] in [Task(task).container_id for task in tasks]
+
+    await _wait_for(has_task)
+    return container
+
+
+async def _list_containers(host, query):
+    containers = await host.client.request("GET", "/containers/json", query=query)
+    return [
+        container
+        for container in containers
+        if container["Labels"].get("com.docker.swarm.service.name") == _SERVICE
+    ]
+
+
+async def _wait_for(read):
+    async with asyncio.timeout(60):
+        while True:
+            if result := await read():
+                return result
+            await asyncio.sleep(0.2)
 
 
 async def _read_refusal(step):
