@@ -264,6 +264,8 @@ class Volumes:
         """The container paths at which images contain a file, `IMAGE_ROW`."""
         self.unwritten: set[str] = set()
         """The container paths to which tasks do not write, although they may."""
+        self.imports = 0
+        """How many folders `import` has copied."""
         self.last_row = 0
         self._anonymous_volumes = 0
         self._foreign: dict[str, Folder] = {}
@@ -596,6 +598,7 @@ class Script:
         if folder := self._find_path(root, subpath):
             self._copy(folder, name)
             list(self._put_copy(name))
+            self._volumes.imports += 1
 
     def _own(self, name: str, owner: str) -> None:
         self._require_disk()

@@ -61,6 +61,8 @@ def main() -> int:
         f"{happened.total()} events in {time.monotonic() - started:.0f} s: "
         f"{dict(happened.most_common())}"
     )
+    if data_scenarios.OUTCOMES:
+        print(f"In the scenarios about data: {dict(data_scenarios.OUTCOMES)}")
     for fault, count in faults.most_common():
         print(f"{count} times: {fault}")
     return 1 if faults else 0

@@ -31,8 +31,8 @@ class Registration:
     urn: str
     custom: bool
     inputs: Mapping[str, Any]
-    outputs: Mapping[str, Any]
-    """What the mocks answered, with the id."""
+    outputs: dict[str, Any]
+    """The outputs of the mocks or of the component, with the ID."""
     parent: str
     provider: str
     """The URN of the provider; empty for the default one."""
@@ -136,6 +136,13 @@ class _Monitor(mocks.MockMonitor):
         )
         self.registered.append(registration)
         return response
+
+    def RegisterResourceOutputs(self, request: Any) -> Any:
+        outputs = testing.unwrap(rpc.deserialize_properties(request.outputs))
+        for item in self.registered:
+            if item.urn == request.urn:
+                item.outputs.update(outputs)
+        return super().RegisterResourceOutputs(request)
 
 
 def _read_alias(request: Any, spec: Any) -> str:

@@ -1,5 +1,6 @@
 """An environment with data, whose program reads what the last update has left."""
 
+import collections
 import dataclasses
 import functools
 import json
@@ -7,11 +8,12 @@ import pathlib
 import re
 import tempfile
 import traceback
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from unittest import mock
 
 from azure_swarm.boot import host_names
 from azure_swarm.components import inputs, last_update
+from azure_swarm.components.swarm import image_volumes
 from azure_swarm.operate.stack import pulumi_cli
 from tests.simulation import environment, model, recording
 from tests.simulation.data import program, world
@@ -48,9 +50,14 @@ class Model(model.Model):
 @functools.lru_cache(maxsize=256)
 def _record(plan: program.Plan, state: str) -> Sequence[recording.Registration]:
     resources = json.loads(state)
+
+    def look_up(images: Iterable[str], _access: object) -> dict[str, list[str]]:
+        return {image: program.IMAGES[image] for image in images if plan.reads_images}
+
     with (
         tempfile.TemporaryDirectory() as folder,
         mock.patch.object(last_update, "read_resources", return_value=resources),
+        mock.patch.object(image_volumes, "look_up", look_up),
     ):
         return recording.record(lambda: program.declare(plan, pathlib.Path(folder)))
 
@@ -67,6 +74,9 @@ class Environment(environment.Environment):
     """How the last `up` has ended."""
     errors: Sequence[str] = ()
     """What it has said then."""
+    outcomes: collections.Counter[str] = dataclasses.field(
+        default_factory=collections.Counter
+    )
 
     def up(self) -> int:
         """Run `make up`, while the tasks write."""
@@ -76,7 +86,11 @@ class Environment(environment.Environment):
         self.pulumi.errors = []
         self.code = super().up()
         self.errors = [error.message for error in self.pulumi.errors]
+        self.outcomes["updates"] += 1
+        self.outcomes["refusals"] += any(map(_SETTING.search, self.errors))
+        self.outcomes["copies to a new source"] = self.world.volumes.imports
         if self.code == 0:
+            self.outcomes["successful updates"] += 1
             self.world.volumes.plans = [self.plan]
         if self.deployed != before:
             self.earlier = before

@@ -13,6 +13,7 @@ from tests.simulation.data.environment import Environment
 _Happening = Callable[[Environment, random.Random], None]
 _Change = Callable[[program.Service, random.Random], dict[str, Any]]
 _NOTICE_SECONDS = 20
+_SOURCES = ("", *program.VOLUMES, *program.FOLDERS)
 
 
 class Event(events.Event):
@@ -36,7 +37,7 @@ def _of_service(change: _Change) -> _Happening:
 
     def edit(environment: Environment, pick: random.Random) -> None:
         services = {"db": environment.plan.db, "web": environment.plan.web}
-        weights = [3 if service.mounts else 1 for service in services.values()]
+        weights = [3 if service.sources else 1 for service in services.values()]
         (role,) = pick.choices(list(services), weights)
         changed = dataclasses.replace(services[role], **change(services[role], pick))
         _edit(environment, **{role: changed})
@@ -53,16 +54,69 @@ def _set(field: str, *values: Any) -> _Happening:
     )
 
 
+def _replace_mount(
+    service: program.Service, target: str, *added: program.Mount
+) -> dict[str, Any]:
+    mounts = service.declared
+    mounts.pop(target, None)
+    mounts |= {mount.target: mount for mount in added}
+    return {"mounts": tuple(map(str, mounts.values()))}
+
+
+def _choose_mount(service: program.Service, pick: random.Random) -> program.Mount:
+    """Return a mount of the service or its image, or else a new anonymous volume."""
+    target = pick.choice(list(service.sources) or program.TARGETS)
+    return service.declared.get(target, program.Mount("", target))
+
+
 def _mount(service: program.Service, pick: random.Random) -> dict[str, Any]:
     """Add a mount, remove it, or change whether it is read-only."""
-    target = pick.choice(("/data", "/data", "/data", "/logs", program.UNNAMED))
-    mounts = dict(zip(service.targets, service.mounts, strict=True))
-    forms = ["", program.UNNAMED]
-    if target != program.UNNAMED:
-        writable = f"{target[1:]}:{target}"
-        forms = ["", "", writable, writable, f"{writable}:ro"]
-    mounts[target] = _choose_other(pick, forms, mounts.get(target, ""))
-    return {"mounts": tuple(filter(None, mounts.values()))}
+    target = pick.choice(("/data", "/data", *program.TARGETS))
+    mount = service.declared.get(target)
+    if mount is None:
+        source = pick.choice(("data", "data", "data", *_SOURCES))
+        mount = program.Mount(source, target, writes=pick.random() < 0.7)
+    elif mount.source and pick.random() < 0.4:
+        mount = dataclasses.replace(mount, writes=not mount.writes)
+    else:
+        return _replace_mount(service, target)
+    return _replace_mount(service, target, mount)
+
+
+def _change_source(service: program.Service, pick: random.Random) -> dict[str, Any]:
+    mount = _choose_mount(service, pick)
+    source = _choose_other(pick, _SOURCES, mount.source)
+    changed = dataclasses.replace(mount, source=source)
+    return _replace_mount(service, mount.target, changed)
+
+
+def _change_target(service: program.Service, pick: random.Random) -> dict[str, Any]:
+    mount = _choose_mount(service, pick)
+    target = _choose_other(pick, program.TARGETS, mount.target)
+    changed = dataclasses.replace(mount, target=target)
+    return _replace_mount(service, mount.target, changed)
+
+
+def _replace_source(environment: Environment, pick: random.Random) -> None:
+    """Replace a source of the database with an unused volume, in both services."""
+    plan = environment.plan
+    old = _choose_mount(plan.db, pick)
+    unused = sorted(set(program.VOLUMES) - plan.sources)
+    volume = pick.choice(unused or program.VOLUMES)
+
+    def replace(service: program.Service, *others: program.Mount) -> program.Service:
+        changed = [
+            dataclasses.replace(mount, source=volume)
+            for mount in (*service.declared.values(), *others)
+            if mount is old or mount.source == old.source != ""
+        ]
+        return dataclasses.replace(service, **_replace_mount(service, "", *changed))
+
+    _edit(environment, db=replace(plan.db, old), web=replace(plan.web))
+
+
+def _toggle_registry(environment: Environment, _pick: random.Random) -> None:
+    _edit(environment, reads_images=not environment.plan.reads_images)
 
 
 def _rename(service: program.Service, _pick: random.Random) -> dict[str, Any]:
@@ -71,7 +125,7 @@ def _rename(service: program.Service, _pick: random.Random) -> dict[str, Any]:
 
 
 def _bind(environment: Environment, pick: random.Random) -> None:
-    volume = pick.choice(("data", *program.VOLUMES))
+    volume = pick.choice(("data", "data", "logs", "new"))
     _edit(environment, bound=tuple(sorted({volume} ^ set(environment.plan.bound))))
 
 
@@ -153,6 +207,11 @@ def _fail_copy(environment: Environment, _pick: random.Random) -> None:
 
 EDITS: Mapping[str, _Happening] = {
     "mount": _of_service(_mount),
+    "mount source": _of_service(_change_source),
+    "mount target": _of_service(_change_target),
+    "source replaced": _replace_source,
+    "image": _set("image", *program.IMAGES),
+    "images readable": _toggle_registry,
     "driver_opts": _bind,
     "replicas": _set("replicas", 1, 1, 2, 3),
     "update order": _set("start_first", "", "", "update_config", "rollback_config"),

@@ -3,6 +3,8 @@
 import collections
 from collections.abc import Iterator
 
+from tests.doubles import memory_swarm
+from tests.simulation.data import rows
 from tests.simulation.data.environment import Environment
 from tests.simulation.environment import fork
 
@@ -79,7 +81,7 @@ def _compare(environment: Environment) -> Iterator[str]:
     """Compare the tasks with the compose file, after an `up` that has ended well."""
     wanted = {
         _describe(
-            service.full_name, service.targets, service.variable
+            service.full_name, service.sources, service.variable
         ): service.replicas
         for service in environment.deployed.services
     }
@@ -98,11 +100,18 @@ def _count_tasks(environment: Environment) -> dict[str, int]:
         is_running = task["Status"]["State"] == task["DesiredState"] == "running"
         if is_running and swarm.machine_of(task["NodeID"]):
             container = task["Spec"]["ContainerSpec"]
-            targets = [mount["Target"] for mount in container.get("Mounts") or []]
+            sources = _read_sources(swarm.machine_of(task["NodeID"]), task["Name"])
             variable = container["Env"][0].removeprefix("VARIABLE=")
-            running[_describe(task["Name"].partition(".")[0], targets, variable)] += 1
+            running[_describe(task["Name"].partition(".")[0], sources, variable)] += 1
     return dict(running)
 
 
-def _describe(service: str, targets: list[str], variable: object) -> str:
-    return " ".join([service, *sorted(targets), f"v{variable}"])
+def _read_sources(machine: memory_swarm.Machine, name: str) -> dict[str, str]:
+    container = machine.files.containers.get(name)
+    mounts = container.mounts if container else []
+    return {mount.target: rows.get_name(container, mount) for mount in mounts}
+
+
+def _describe(service: str, sources: dict[str, str], variable: object) -> str:
+    mounts = [f"{sources[target]}:{target}" for target in sorted(sources)]
+    return " ".join([service, *mounts, f"v{variable}"])

@@ -13,10 +13,14 @@ from azure_swarm.components.host import plan_options
 from azure_swarm.components.registry import existing_registry
 
 APPLICATION = "shop"
-VOLUMES = ("data", "logs")
-"""Each is mounted at a path of its name."""
+VOLUMES = ("data", "logs", "new", "newer")
+FOLDERS = ("/srv/pg", "/srv/files")
+"""The sources of bind mounts."""
 UNNAMED = "/state"
-"""The path of a volume without a name."""
+"""The usual path of an anonymous volume."""
+TARGETS = ("/data", "/logs", UNNAMED)
+IMAGES = {"box:1": [], "store:1": [UNNAMED], "store:2": [UNNAMED], "files:1": ["/data"]}
+"""The VOLUME paths of each image."""
 TIE = "node.labels.storage == true"
 CONSTRAINTS = (
     "",
@@ -29,6 +33,33 @@ SIZES = ("Standard_B2als_v2", "Standard_B2as_v2", "Standard_D2as_v5")
 _ACCESS = options.AccessOptions(
     operator_networks=("198.51.100.0/24",), access="private"
 )
+
+
+@dataclasses.dataclass(frozen=True)
+class Mount:
+    """An entry of a service's `volumes`. An anonymous volume has an empty source."""
+
+    source: str
+    target: str
+    writes: bool = True
+
+    @classmethod
+    def parse(cls, text: str) -> "Mount":
+        """Read the short syntax of a compose file."""
+        source, _, target = text.removesuffix(":ro").rpartition(":")
+        return cls(source, target, not text.endswith(":ro"))
+
+    def __str__(self) -> str:
+        if not self.source:
+            return self.target
+        return f"{self.source}:{self.target}{'' if self.writes else ':ro'}"
+
+    def get_name(self, service: str) -> str:
+        """Return the name by which `allowDataLoss` refers to the source."""
+        if not self.source:
+            return service + self.target.replace("/", ".")
+        is_folder = self.source.startswith("/")
+        return self.source if is_folder else f"{APPLICATION}_{self.source}"
 
 
 @dataclasses.dataclass(frozen=True, repr=False)
@@ -44,6 +75,7 @@ class Service:
     """The key of `deploy` that has this order, if any."""
     rolls_back: bool = False
     variable: int = 0
+    image: str = "box:1"
 
     def __repr__(self) -> str:
         usual = vars(Service(""))
@@ -58,9 +90,15 @@ class Service:
         return f"{APPLICATION}_{self.name}"
 
     @property
-    def targets(self) -> list[str]:
-        """The paths of its mounts."""
-        return [mount.removesuffix(":ro").rpartition(":")[2] for mount in self.mounts]
+    def declared(self) -> dict[str, Mount]:
+        """The mounts in the compose file, by container path."""
+        return {mount.target: mount for mount in map(Mount.parse, self.mounts)}
+
+    @property
+    def sources(self) -> dict[str, str]:
+        """The name of the source at each container path, including the image's volumes."""
+        mounts = {path: Mount("", path) for path in IMAGES[self.image]} | self.declared
+        return {path: mount.get_name(self.full_name) for path, mount in mounts.items()}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -78,17 +116,30 @@ class Plan:
     """The volumes whose `driver_opts` bind them to a folder of the host."""
     allowed: tuple[str, ...] = ()
     """`allowDataLoss`."""
+    reads_images: bool = True
+    """Whether the program can read the VOLUME paths of images."""
 
     def __str__(self) -> str:
         return (
             f"{self.managers} managers, {self.workers} workers, storage on "
-            f"{self.storage_host}, {self.db}, {self.web}, bound {self.bound}"
+            f"{self.storage_host}, {self.db}, {self.web}, bound {self.bound}, "
+            f"reads_images={self.reads_images}"
         )
 
     @property
     def services(self) -> tuple[Service, Service]:
         """Both services."""
         return self.db, self.web
+
+    @property
+    def sources(self) -> set[str]:
+        """The mount sources as the compose file spells them."""
+        return {Mount.parse(text).source for text in (*self.db.mounts, *self.web.mounts)}
+
+    @property
+    def names(self) -> list[str]:
+        """The services' names in the swarm."""
+        return [service.full_name for service in self.services]
 
     @property
     def hosts(self) -> list[str]:
@@ -136,8 +187,8 @@ def declare(plan: Plan, folder: pathlib.Path) -> None:
 
 
 def _make_compose_file(plan: Plan) -> dict[str, Any]:
-    volumes: dict[str, Any] = {name: {} for name in VOLUMES}
-    for name in plan.bound:
+    volumes: dict[str, Any] = {name: {} for name in VOLUMES if name in plan.sources}
+    for name in volumes.keys() & plan.bound:
         bind = {"type": "none", "o": "bind", "device": f"/srv/{name}"}
         volumes[name] = {"driver_opts": bind}
     services = {service.name: _make_service(service) for service in plan.services}
@@ -156,7 +207,7 @@ def _make_service(service: Service) -> dict[str, Any]:
     if service.rolls_back:
         deploy["update_config"]["failure_action"] = "rollback"
     return {
-        "image": "box:1",
+        "image": service.image,
         "environment": {"VARIABLE": str(service.variable)},
         "stop_grace_period": "1s",
         "volumes": list(service.mounts),

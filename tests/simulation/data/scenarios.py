@@ -1,5 +1,6 @@
 """Scenarios about data: an environment, and some rounds of edits, mishaps and `up`."""
 
+import collections
 import dataclasses
 import functools
 import random
@@ -12,6 +13,8 @@ from tests.simulation.environment import fork
 
 KINDS = [*events.EDITS, *events.MISHAPS]
 """What happens to an environment beside ordinary work."""
+OUTCOMES = collections.Counter[str]()
+"""How often the played scenarios have run `up`, and with which results."""
 _ROUNDS = 4
 _DATA = ("data:/data",)
 _WEB = Service("web", replicas=2)
@@ -22,6 +25,10 @@ _FILES = (
     Plan(Service("db", _DATA), Service("web", ("logs:/logs",), replicas=2)),
     Plan(Service("db", _DATA, constraint="node.labels.db == true"), _WEB),
     Plan(Service("db", _DATA, constraint=program.TIE), _WEB, bound=("data",)),
+    Plan(Service("db", ("/srv/pg:/data",)), _WEB),
+    Plan(Service("db", image="store:1"), _WEB),
+    Plan(Service("db", image="store:1"), _WEB, reads_images=False),
+    Plan(Service("db", _DATA, image="store:1"), _WEB, reads_images=False),
 )
 _HOSTS = (
     {"workers": 1},
@@ -39,6 +46,7 @@ def generate(seed: int) -> scenarios.Scenario:
     happened = list[str]()
     for _ in range(_ROUNDS):
         happened += pick.sample(list(events.EDITS), pick.randint(1, 4))
+        happened += ["source replaced"] * (pick.random() < 0.25)
         happened += pick.sample(list(events.MISHAPS), pick.choice((0, 0, 1, 1, 2)))
         happened += ["up", "answer"]
     played = [events.Event(kind, pick.randrange(1000)) for kind in happened]
@@ -66,6 +74,7 @@ def play(scenario: scenarios.Scenario) -> scenarios.Failure | None:
             if stage.ups != ups and (problems := judge.find_problems(stage)):
                 played = dataclasses.replace(scenario, events=scenario.events[:count])
                 return scenarios.Failure(played, problems, stage.log)
+        OUTCOMES.update(stage.outcomes - deployed.outcomes)
     return None
 
 

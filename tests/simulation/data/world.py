@@ -74,6 +74,7 @@ class World(world.World):
 
     def stop(self, name: str) -> None:
         """Stop a machine. Its disk stays."""
+        self.volumes.forget_anonymous(name)
         super().stop(name)
         self.volumes.forget_unpinned(name)
 
@@ -113,6 +114,7 @@ class World(world.World):
     def detach_by_hand(self) -> None:
         """Detach the disk in Azure's portal."""
         if self._find_owner():
+            self.volumes.forget_disk_users()
             self._set_owner("")
             self.damaged = True
 
