@@ -256,7 +256,8 @@ class Orchestrator:
         # Nothing looks for the tasks of jobs on a drained node.
         is_drained = node["Spec"]["Availability"] == "drain"
         must_leave = is_drained and task["DesiredState"] != "complete"
-        works = node["Status"]["State"] == "ready" and not must_leave
+        # Tasks stay while a new leader lists their node as unknown (task.go: InvalidNode).
+        works = node["Status"]["State"] != "down" and not must_leave
         return works and fits(task["Spec"], node)
 
     def _fill(self, service: Service, slot: Any, tasks: list[Task]) -> None:
