@@ -15,7 +15,7 @@ from unittest import mock
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import down, refresh, up, wake
-from azure_swarm.operate import clouds
+from azure_swarm.operate import clouds, settings_files
 from azure_swarm.operate.deployment import repairs, runs
 from azure_swarm.operate.health import deployed
 from azure_swarm.operate.hosts import power
@@ -30,6 +30,8 @@ _TRACED = {
     for module in (up, refresh, wake, down, runs, repairs, deployed, power)
 }
 """The files whose every line may be the last one of a command."""
+# The project's files do not change, and parsing them takes a tenth of a command's time.
+_read_settings = functools.cache(settings_files._read_map)
 
 KILLED = -9
 """The exit code of a command that was killed."""
@@ -137,6 +139,7 @@ def _replace_outside(pulumi: model.Model) -> Iterator[None]:
             clouds.Sandbox, list_stopped=switch.list_stopped, start=switch.start
         ),
         mock.patch.object(operate, "run", virtual_time.run),
+        mock.patch.object(settings_files, "_read_map", _read_settings),
         mock.patch.dict(os.environ, variables, clear=True),
     ):
         yield

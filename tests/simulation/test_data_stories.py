@@ -214,8 +214,11 @@ def test_a_first_start_that_fails_after_a_move_is_not_rolled_back_to_the_pause()
 def test_a_service_that_gives_up_a_shared_volume_runs_as_it_is_written():
     story = Story(web=Service("web", _DATA))
 
-    story.up(web={"mounts": (), "replicas": 3})
+    with story.keeping():
+        refusal = story.fail(web={"mounts": (), "replicas": 3})
+        story.up(allowed=_ALLOWED)
 
+    assert "'shop_web' has files at /data" in refusal
     web = story.read_spec("shop_web")
     assert web["Mode"] == {"Replicated": {"Replicas": 3}}
     assert not disk.follows(web)
@@ -343,7 +346,7 @@ def test_a_service_that_hands_over_a_volume_on_hosts_runs_as_it_is_written():
     story.resize("manager-0")
     story.fail(db={"name": "db2"}, web={"mounts": _DATA})
 
-    story.up(db={"name": "db"}, web={"mounts": ()}, sizes=())
+    story.up(db={"name": "db"}, web={"mounts": ()}, sizes=(), allowed=_ALLOWED)
 
     assert not disk.is_paused(story.read_spec("shop_web"))
 

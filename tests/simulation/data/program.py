@@ -134,7 +134,9 @@ class Plan:
     @property
     def sources(self) -> set[str]:
         """The mount sources as the compose file spells them."""
-        return {Mount.parse(text).source for text in (*self.db.mounts, *self.web.mounts)}
+        return {
+            Mount.parse(text).source for text in (*self.db.mounts, *self.web.mounts)
+        }
 
     @property
     def names(self) -> list[str]:

@@ -31,6 +31,7 @@ import itertools
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from azure_swarm.engine_api import Service
 from tests.doubles import memory_swarm, memory_volumes
 from tests.doubles.memory_volumes import Container, Mount
 from tests.simulation.data import program
@@ -76,6 +77,7 @@ class Ledger(memory_volumes.Volumes):
 
     def begin(self, plan: program.Plan) -> None:
         """Note that an `up` begins, and let every task write."""
+        self._remember_copies()
         self.plans.append(plan)
         replicas = self._read_replicas()
         self._replicated = {name for name in replicas if replicas[name] > 1}
@@ -88,12 +90,27 @@ class Ledger(memory_volumes.Volumes):
         for host, container in self.list_running():
             self._remember(host, container)
 
+    def _remember_copies(self) -> None:
+        """Note the rows that a service's spec mounts from a copy, even if no task has started."""
+        for spec in self._list_specs():
+            for mount in Service(spec).mounts:
+                volume = mount.get("Source", "")
+                rows = self._paths.get((spec["Name"], mount["Target"]), {})
+                for number in rows.keys() & self.read_disk(volume):
+                    if (
+                        rows[number] != volume
+                        and (rows[number], number) in self.confirmed
+                    ):
+                        rows[number] = volume
+                        copied = Row(volume, frozenset({volume}), "", is_spread=False)
+                        self.confirmed[volume, number] = copied
+
+    def _list_specs(self) -> Iterator[dict[str, Any]]:
+        for swarm in self._machines.swarms:
+            yield from swarm.objects.list_specs()
+
     def _read_replicas(self) -> dict[str, int]:
-        return {
-            spec["Name"]: spec["Mode"]["Replicated"]["Replicas"]
-            for swarm in self._machines.swarms
-            for spec in swarm.objects.list_specs()
-        }
+        return {spec["Name"]: Service(spec).replicas for spec in self._list_specs()}
 
     def forget_anonymous(self, host: str) -> None:
         """Note that a host stops, which ends its tasks."""
