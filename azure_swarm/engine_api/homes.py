@@ -59,6 +59,8 @@ _IN_MEMORY = ("tmpfs", "ramfs")
 # If it were kept, it would hide the files of the next image.
 _CACHES = {".cache", "cache", "node_modules", "run", "tmp"}
 _BUILT = {".next", ".nuxt", ".venv", "build", "dist", "target", "vendor", "venv"}
+# The built-in monitoring application deliberately keeps its data only as long as its tasks.
+_EPHEMERAL_IMAGES = ("monitoring/alertmanager", "monitoring/prometheus")
 _NAME_IT = "give it a name, and declare it without driver_opts"
 
 
@@ -163,8 +165,10 @@ def find_home(spec: ApiObject, mount: ApiObject) -> Home:
         if is_cache(target):
             return Home(target, "", Kind.NOWHERE, "it is a cache")
         if is_ephemeral(spec, target):
-            return Home(target, "", Kind.NOWHERE, f"{EPHEMERAL_LABEL} lists it")
+            return Home(target, "", Kind.NOWHERE, "its files are disposable")
         advice = "mount a named volume at that path"
+        if not Service(spec).is_single:
+            advice += " (the current files are not copied)"
         return Home(target, "", Kind.NOWHERE, "it is an anonymous volume", advice)
 
     device = str(options.get("device", ""))
@@ -220,6 +224,8 @@ def is_cache(target: str) -> bool:
 
 def is_ephemeral(spec: ApiObject, target: str) -> bool:
     """True if a service's label declares the files at a container path disposable."""
+    if Service(spec).labels.get("com.docker.stack.image") in _EPHEMERAL_IMAGES:
+        return True
     listed = str(Service(spec).labels.get(EPHEMERAL_LABEL, "")).split(",")
     paths = [posixpath.normpath(path.strip()) for path in listed if path]
     return posixpath.normpath(target) in paths

@@ -26,8 +26,10 @@ class Location:
     mount: ApiObject = dataclasses.field(default_factory=dict, compare=False)
 
     def is_same(self, other: "Location") -> bool:
-        """True if both locations have the same name, or are the same folder."""
-        if self.data == other.data:
+        """True if both locations are the same volume, host folder or share."""
+        # A volume keeps its files when it moves to or from the data disk.
+        has_devices = self.device and other.device and self.kind is other.kind
+        if self.data == other.data and not has_devices:
             return self.subpath == other.subpath
         folders = {
             posixpath.join(location.device, location.subpath, "")
@@ -90,7 +92,8 @@ def locate(spec: ApiObject, path: str) -> Location:
     mount = by_path[target]
     home = homes.find_home(spec, mount)
     _, options = disk.get_driver(mount)
-    device = homes.find_folder(mount) or str(options.get("device", ""))
+    server = "".join(re.findall("addr=[^,]*", str(options.get("o", ""))))
+    device = homes.find_folder(mount) or f"{server}{options.get('device', '')}"
     mounted = (mount.get("VolumeOptions") or {}).get("Subpath") or ""
     subpath = posixpath.normpath(f"/{mounted}/{path.removeprefix(target)}").lstrip("/")
     return Location(home.data, home.kind, device, subpath, mount)

@@ -3,7 +3,7 @@
 import pytest
 
 from azure_swarm.engine_api import Service
-from tests.team.data_story import LARGER, PGDATA, Story, service
+from tests.team.data_story import LARGER, PGDATA, UP, Story, service
 
 _IMAGE = "example.org/store:1"
 _ADVICE = "mount a named volume at exactly that path"
@@ -151,7 +151,9 @@ def test_a_volume_that_a_release_adds_to_its_dockerfile_is_kept(fast_lab):
         story.up()
 
     story.ada.write("web/Dockerfile", "FROM scratch\n")
-    assert "has files at /data" in story.refuse()
+    assert "add '/data' to the service's volumes" in story.refuse()
+    with story.keeping():
+        story.up(db=service("/data", build="web"))
 
 
 @pytest.mark.long
@@ -161,3 +163,42 @@ def test_a_volume_stays_while_its_new_image_cannot_be_read(fast_lab):
 
     with story.keeping(PGDATA):
         story.up(db=service(image="example.org/store:2"))
+
+
+@pytest.mark.long
+def test_a_refused_rollback_changes_no_service(fast_lab):
+    fast_lab.image_volumes[_IMAGE] = [PGDATA]
+    fast_lab.unreadable.add(_IMAGE)
+    allowed = {"allowDataLoss": ["notes_app.var.lib.postgresql.data"]}
+    story = Story(fast_lab, allowed, app=_make_database(), web=service())
+    story.up(app=_make_database(release="2"), web=service(image="box:2"))
+    story.ada.set("dev", allowDataLoss=None)
+    story.up()
+
+    assert "this rollback discards the files" in story.refuse("rollback --yes")
+
+
+@pytest.mark.long
+def test_a_failed_copy_names_the_stopped_service_and_is_repeated(fast_lab):
+    story = _start_unprotected(fast_lab)
+    story.volumes.failing_copies = 1
+    story.edit(db=_make_database(f"data:{PGDATA}"))
+
+    with story.keeping(PGDATA):
+        assert "stay stopped: notes_db" in story.ada.run(UP).text
+        story.up()
+
+
+@pytest.mark.long
+def test_the_built_in_monitoring_does_not_block_a_new_host(fast_lab):
+    story = Story(fast_lab, web=service())
+    story.volumes.list_image_volumes = lambda image: (
+        ["/prometheus"] * ("prometheus" in image)
+    )
+    story.ada.set("dev", monitoring="true")
+    story.up()
+    assert story.volumes.read("monitoring_prometheus", "/prometheus")
+
+    story.ada.set("dev", managerSize=LARGER)
+
+    assert "anonymous" not in story.up()

@@ -13,6 +13,10 @@ _TIED = {"placement": {"constraints": ["node.labels.storage == true"]}}
 _BOUND = {"driver_opts": {"type": "none", "o": "bind", "device": "/srv/pg"}}
 
 
+def make_job(mount):
+    return service(mount) | {"deploy": {"mode": "replicated-job"}}
+
+
 def test_a_bind_mount_that_becomes_a_volume_survives_the_next_resize(fast_lab):
     hosts = {"workers": "1", "storageHost": "worker-0"}
     story = Story(fast_lab, hosts, db=service("/srv/pg:/data", deploy=ON_WORKER))
@@ -21,7 +25,8 @@ def test_a_bind_mount_that_becomes_a_volume_survives_the_next_resize(fast_lab):
     assert "use a named volume" in story.first
     assert "mount a named volume 'pg' instead" in story.refuse()
     with story.keeping():
-        story.up(db=service("pg:/data", deploy=ON_WORKER))
+        output = story.up(db=service("pg:/data", deploy=ON_WORKER))
+    assert "The originals are deleted with worker-0" in output
 
 
 def test_a_moved_data_folder_is_copied_and_does_not_return_to_older_files(fast_lab):
@@ -95,9 +100,6 @@ def test_a_new_mount_inside_a_volume_gets_the_files_that_it_hides(fast_lab):
 
 @pytest.mark.long
 def test_a_shared_volume_is_copied_once_all_its_writers_change(fast_lab):
-    def make_job(mount):
-        return service(mount) | {"deploy": {"mode": "replicated-job"}}
-
     old = service("old:/data")
     story = Story(fast_lab, db=old, web=old, setup=make_job("old:/data"))
 
@@ -120,8 +122,9 @@ def test_a_renamed_service_keeps_its_anonymous_volume_as_advised(fast_lab):
 
 
 @pytest.mark.long
-def test_a_renamed_application_gets_its_files_back_as_advised(fast_lab):
-    story = Story(fast_lab, db=service("data:/data"))
+@pytest.mark.parametrize("deploy", [{}, ON_WORKER], ids=["data disk", "host"])
+def test_a_renamed_application_keeps_its_files_as_advised(fast_lab, deploy):
+    story = Story(fast_lab, {"workers": "1"}, db=service("data:/data", deploy=deploy))
     rows = story.read()
     story.ada.set("dev", applications=["diary=../compose.yaml"])
 
@@ -145,7 +148,7 @@ def test_a_folder_keeps_its_files_under_another_name_but_not_on_another_host(fas
             db=service("pg:/data", deploy=ON_WORKER)
         )
         story.declared = {}
-        story.up(db=service("pg:/data"))
+        assert "keep it as it is" not in story.up(db=service("pg:/data"))
 
 
 def test_a_global_service_on_one_host_keeps_its_volume(fast_lab):
@@ -154,7 +157,7 @@ def test_a_global_service_on_one_host_keeps_its_volume(fast_lab):
     )
     story.ada.set("dev", managerSize=LARGER)
 
-    assert "first deploy only 'mode: replicated'" in story.refuse()
+    assert "first give the service 'mode: replicated'" in story.refuse()
     with story.keeping():
         story.ada.git("revert", "--no-edit", "HEAD")
         story.up(db=service("data:/data", deploy=_TIED))
@@ -203,3 +206,59 @@ def test_a_user_who_could_not_write_gets_the_data_folder_as_advised(fast_lab):
     story.up(db=service("./data:/data", user="1000"))
 
     assert story.volumes.disk["notes_folder.data"].owner.startswith("1000")
+
+
+@pytest.mark.long
+def test_a_reader_blocks_a_copy_but_a_removed_job_does_not(fast_lab):
+    story = Story(
+        fast_lab,
+        db=service("old:/data"),
+        dump=service("old:/data:ro"),
+        setup=make_job("old:/data"),
+    )
+
+    refusal = story.refuse(db=service("new:/data"), setup=None)
+    with story.keeping(), story.keeping(name="dump"):
+        story.up(dump=service("new:/data:ro"))
+
+    assert "Service 'notes_dump' uses the same files" in refusal
+
+
+@pytest.mark.long
+def test_a_finished_job_that_joins_a_used_volume_causes_a_warning(fast_lab):
+    story = Story(fast_lab, db=service("data:/data"), dump=make_job("dumps:/out"))
+
+    assert "files stay in volume 'notes_dumps'" in story.up(dump=make_job("data:/out"))
+
+
+@pytest.mark.long
+def test_copied_files_do_not_continue_to_another_path(fast_lab):
+    story = Story(fast_lab, web=service())
+    story.volumes.unwritten.add("/public")
+    story.up(db=service("first:/data", "second:/public"))
+
+    with story.keeping():
+        story.up(db=service("second:/data", "third:/public"))
+
+    assert story.read("/public") == []
+
+
+@pytest.mark.long
+def test_a_bind_mount_is_copied_once_its_service_can_run_on_the_storage_host(fast_lab):
+    story = Story(
+        fast_lab, {"workers": "1"}, db=service("/srv/pg:/data", deploy=ON_WORKER)
+    )
+
+    refusal = story.refuse(db=service("pg:/data", deploy=ON_WORKER))
+    with story.keeping():
+        story.up(db=service("pg:/data"))
+
+    assert "one task that can run on the storageHost" in refusal
+
+
+@pytest.mark.long
+def test_a_network_share_is_not_replaced_without_consent(fast_lab):
+    share = {"driver_opts": {"type": "nfs", "o": "addr=nas", "device": ":/files"}}
+    story = Story(fast_lab, declared={"share": share}, db=service("share:/data"))
+
+    assert "cannot copy this kind of volume" in story.refuse(db=service("data:/data"))

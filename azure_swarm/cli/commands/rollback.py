@@ -86,6 +86,7 @@ def run(
         return 0
 
     if plan.steps:
+        rollback.refuse_data_loss()
         terminal.show(f"Rolling back to {plan.title}:\n{summary.make_table(running)}")
         if not stack.cloud.confirm(f"Change stack {stack.name}?"):
             return 1

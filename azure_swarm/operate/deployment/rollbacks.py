@@ -58,6 +58,19 @@ class Rollback:
 
         self._stack.connect(ask)
 
+    def refuse_data_loss(self) -> None:
+        """Raise a `ResourceError` if a restart would discard files in an anonymous volume."""
+
+        async def check(hosts: Hosts) -> None:
+            await data_guard.refuse_loss(
+                self._stack,
+                hosts,
+                "this rollback",
+                lambda volume: volume.service in self._steps,
+            )
+
+        self._stack.connect(check)
+
     def write_state(self, changed: record.Record) -> None:
         """Create the restored configs, and write the record and the specs in one step."""
         stack = self._stack

@@ -105,7 +105,7 @@ def test_volumes_without_a_name_tie_no_replicas_to_one_host(program):
     assert program.warnings == [
         "ComposeStack 'app': service 'db' begins each task with empty volume at "
         "/var/lib/mysql, since it is an anonymous volume; "
-        "to change that, mount a named volume at that path."
+        "to change that, mount a named volume at that path (the current files are not copied)."
     ]
 
 

@@ -29,6 +29,16 @@ _CASES = {
         [_mount("files2", "/data", type="nfs", device=":/files", o="addr=nas,soft")],
         [],
     ),
+    "share on another server": (
+        [_SHARE],
+        [_mount("files2", "/data", type="nfs", device=":/files", o="addr=other")],
+        ["/data"],
+    ),
+    "new device": (
+        [_mount("pg", "/data", o="bind", device="/srv/a")],
+        [_mount("pg", "/data", o="bind", device="/srv/b")],
+        ["/data"],
+    ),
     "share to volume": ([_SHARE], [_DATA], ["/data"]),
 }
 

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import Service, automation, comparison, disk
+from azure_swarm.engine_api import Service, automation, comparison, disk, homes
 from azure_swarm.providers import kit
 
 _TEMPLATE = "TaskTemplate"
@@ -107,7 +107,8 @@ def list_kept_volumes(wanted: Mapping[str, Any], live: Mapping[str, Any]) -> lis
     changed = [name for name in new if name in old and new[name] != old[name]]
     # A volume that moves to the data disk is recreated, so its new options do apply.
     plain = set(disk.list_volumes(wanted)) & set(disk.list_volumes(live))
-    return [name for name in changed if name not in plain]
+    recreated = plain.union(homes.list_data(wanted, homes.Kind.DISK))
+    return [name for name in changed if name not in recreated]
 
 
 def _read_drivers(spec: Mapping[str, Any]) -> dict[str, tuple[str, Any]]:

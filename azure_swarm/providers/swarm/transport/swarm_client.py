@@ -66,6 +66,8 @@ class SwarmClient:
         self.planned_hosts: Sequence[str] = ()
         # The mounts that the program declares, as partial ServiceSpecs by service name.
         self.planned_mounts: Mapping[str, ApiObject] = {}
+        # The services that the program declared in the previous update.
+        self.former_services: Sequence[str] = ()
         # The hosts that this run will delete. Data must not be moved to them.
         self.leaving: frozenset[str] = frozenset()
         # Held while a service stops other services to take over their data.

@@ -10,7 +10,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
 )
-from azure_swarm.providers.swarm.volumes import data_loss, snapshots
+from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.disk_move import DiskMove
 
 
@@ -131,7 +131,7 @@ class AttachedDisk(kit.ResourceType):
         inputs: Plain,
     ) -> Plain:
         """Report which services will stop, and fail if the volumes do not fit on the data disk."""
-        _check_new_names(context, state, inputs, self._client.find())
+        _warn_of_new_names(context, state, inputs)
         await self._client.try_read(
             lambda client: self._make_move(client, context, inputs, state).announce()
         )
@@ -161,39 +161,24 @@ class AttachedDisk(kit.ResourceType):
         inputs: Plain,
     ) -> Plain:
         """Move the data disk to the desired host, and copy any added volumes to the disk."""
-        _check_new_names(context, state, inputs, self._client.find())
+        _warn_of_new_names(context, state, inputs)
         move = self._make_move(self._client.get(), context, inputs, state)
         await move.perform(self._precaution)
         return {}
 
 
-def _check_new_names(
-    context: kit.Context,
-    state: Plain,
-    inputs: Plain,
-    client: SwarmClient | None,
-) -> None:
-    """Warn if new services may replace a removed one without its volumes.
+def _warn_of_new_names(context: kit.Context, state: Plain, inputs: Plain) -> None:
+    """Warn if new services may replace a removed service without its volumes.
 
-    This is refused if only the application's name differs. `mount_changes` compares
-    services only within an application.
+    `mount_changes` refuses this only if it recognizes a rename.
     """
     before = state["services"]
     after = inputs["services"]
-    wanted = disk.collect_volumes(after)
-    added = sorted(after.keys() - before.keys())
-    short_names = {name.partition("_")[2] or name for name in added}
-    losses = []
+    added = ", ".join(sorted(after.keys() - before.keys()))
     for name in sorted(before.keys() - after.keys()) if added else ():
-        for volume in sorted(set(before[name]) - wanted):
-            text = (
-                f"Service '{name}' is removed, and no new service ({', '.join(added)}) "
-                f"mounts its volume '{volume}'. To continue with its files, declare the "
-                "volume with that 'name:'. Otherwise, they stay unused on the data disk"
+        for volume in sorted(set(before[name]) - disk.collect_volumes(after)):
+            context.warn(
+                f"Service '{name}' is removed, and no new service ({added}) mounts its "
+                f"volume '{volume}'. To continue with its files, declare the volume with "
+                "that 'name:'. Otherwise, they stay unused on the data disk."
             )
-            if name.partition("_")[2] in short_names:
-                losses.append(data_loss.Loss(volume, text))
-            else:
-                context.warn(f"{text}.")
-    if client is not None:
-        data_loss.refuse(losses, client.options.allow_data_loss, context.warn)

@@ -145,6 +145,7 @@ class Swarm(kit.ResourceType):
             client.remember(state.get("addressBook", []), state.get("swarmId", ""))
             client.planned_hosts = _list_hosts(inputs)
             client.planned_mounts = _read_mounts(inputs)
+            client.former_services = list(_read_mounts(state))
         # `find_drift` compares the mounts with the live services instead.
         apart = {"mounts": None}
         return super().diff(state | apart, inputs | apart)
@@ -166,7 +167,7 @@ class Swarm(kit.ResourceType):
 
         async def changes_mounts(client: SwarmClient) -> bool:
             services = await client.request("GET", "/services") or []
-            return bool(mount_changes.list_affected(services, client.planned_mounts))
+            return bool(mount_changes.list_affected(client, services))
 
         async def needs_repair(client: SwarmClient) -> bool:
             listed = await client.read_shared("/nodes", math.inf)

@@ -26,6 +26,9 @@ Specs = Mapping[str, ApiObject]
 """The role and labels of nodes by host (Engine API: NodeSpec)."""
 DISK = "the disk for volumes"
 """The name that represents the data disk in messages and in lists of host names."""
+RUN_ON_DISK = (
+    "give the service 'mode: replicated' with one task that can run on the storageHost"
+)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -297,7 +300,7 @@ def judge_nodes(
                 )
                 loss = Loss(data, loss.text + remark)
             elif Service(spec).is_on_every_node:
-                remark = " (to keep the files, first deploy only 'mode: replicated')"
+                remark = f" (to keep the files, first {RUN_ON_DISK}, in an update of its own)"
                 loss = Loss(data, loss.text + remark)
             yield loss
 

@@ -81,9 +81,7 @@ class DiskMove:
     async def is_complete(self) -> bool:
         """True if the data disk is on the target host, and no service is waiting for it."""
         users = await self._read_users()
-        affected = mount_changes.list_affected(
-            users.services, self._client.planned_mounts
-        )
+        affected = mount_changes.list_affected(self._client, users.services)
         if any(service["Spec"]["Name"] in self._services for service in affected):
             return False
         return not users.list_waiting() and await self._is_in_place()
@@ -195,6 +193,13 @@ class DiskMove:
         ]
         await disk_services.start(self._client, self._context, ready)
         if failure is not None:
+            users = await self._read_users()
+            paused = [item for item in users.services if disk.is_paused(item["Spec"])]
+            if paused:
+                self._context.warn(
+                    f"These services stay stopped: {disk_services.name(paused)}. "
+                    "Fix the error, and run 'up' again."
+                )
             raise failure
 
     async def _plan(self) -> _Plan:

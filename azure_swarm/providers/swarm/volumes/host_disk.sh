@@ -285,9 +285,10 @@ probe) # FOLDER_OR_VOLUME SUBPATH
     find_files "$data" -printf '%P %s %T@\0' | LC_ALL=C sort -z | sha256sum | cut -c1-64
     ;;
 # Files from the image keep their modification time, and arrive before the container starts.
+# Docker creates an empty file as the mount point of a config.
 written) # CONTAINER VOLUME
     times=$(docker inspect --format '{{.Created}} {{.State.StartedAt}}' "$1") || exit 0
-    find_files "$(find_data "$2")" \
+    find_files "$(find_data "$2")" ! -empty \
         '(' -newermt "${times% *}" -o -newerct "${times#* }" ')' -printf yes -quit
     ;;
 retain) # CONTAINER VOLUME
@@ -334,6 +335,12 @@ read-backup) # VOLUME RESTORE COMMAND...
     shift 2
     "$@" "$root"
     ;;
+fetch-kept) # VOLUME RESTORE FOLDER
+    require_claim "$2"
+    require_disk
+    [ -d "$folder/$3" ] || fail "The data disk has no folder '$3'."
+    copy "$folder/$3" "$1"
+    ;;
 # The lock is all that it waits for.
 wait)
     require_claim "$1"
@@ -362,5 +369,8 @@ release)
         sync -f "$folder" || [ ! -b "$(findmnt -no SOURCE "$folder")" ]
         umount "$folder"
     fi
+    ;;
+*)
+    fail "Unknown operation: $verb"
     ;;
 esac

@@ -64,20 +64,20 @@ class Transfer:
         change = self.changes[0]
         return (
             f"The files at {change.path} are copied from {_describe_source(change)} to "
-            f"volume '{self.new.data}', and the originals are kept. Services that stop "
+            f"volume '{self.new.data}'. Services that stop "
             f"for the copy: {', '.join(sorted(self.services))}."
         )
 
 
-def list_affected(services: Sequence[ApiObject], wanted: Wanted) -> list[ApiObject]:
+def list_affected(
+    client: SwarmClient, services: Sequence[ApiObject]
+) -> list[ApiObject]:
     """List the live services whose mounts change, or that a new service may replace."""
-    new = _list_new(services, wanted)
-    applications = set(map(_get_application, new)) - {None}
 
     def is_affected(spec: ApiObject) -> bool:
-        if spec["Name"] in wanted:
-            return not mounts.have_same_sources(spec, wanted[spec["Name"]])
-        return _get_application(spec) in applications
+        if wanted := client.planned_mounts.get(spec["Name"]):
+            return not mounts.have_same_sources(spec, wanted)
+        return any(_list_successors(client, services, spec))
 
     return [service for service in services if is_affected(service["Spec"])]
 
@@ -89,7 +89,7 @@ async def plan(
 ) -> list[Transfer]:
     """Return the copies that the program's mounts require, or raise a `ResourceError`."""
     wanted = client.planned_mounts
-    services = list_affected(facts.services, wanted)
+    services = list_affected(client, facts.services)
     planned: dict[str, Transfer] = {}
     refused = []
     for transfer in await _observe(client, facts, services, wanted, warn):
@@ -107,7 +107,7 @@ async def plan(
         if transfer.old.data not in planned
     ]
     data_loss.refuse(losses, client.options.allow_data_loss, warn)
-    return list(planned.values())
+    return [item for item in planned.values() if item.old.data not in planned]
 
 
 async def refuse_uncopied(
@@ -119,7 +119,6 @@ async def refuse_uncopied(
 ) -> None:
     """Refuse a service's new spec if a container path would lose files that nobody copied."""
     wanted = {Service(service).name: spec}
-    services = list_affected([service], wanted)
     obstacle = "The files have not been copied"
     if branch := Service(spec).labels.get(names.BRANCH_LABEL):
         obstacle = (
@@ -128,7 +127,7 @@ async def refuse_uncopied(
         )
     losses = [
         _describe_loss(transfer.changes[0], obstacle)
-        for transfer in await _observe(client, facts, services, wanted, warn)
+        for transfer in await _observe(client, facts, [service], wanted, warn)
         if transfer.has_files
     ]
     data_loss.refuse(losses, client.options.allow_data_loss, warn)
@@ -156,40 +155,58 @@ def _find_obstacle(
             f"To rename a service, mount '{transfer.old.data}' in the new service "
             "(declare a volume with that 'name:')"
         )
-    if not volume:
-        return "No volume is mounted there after this change"
-    if transfer.new.kind is not homes.Kind.DISK or transfer.new.subpath:
-        return "Files are copied only to a named volume on the data disk at that path"
-    if transfer.host != data_loss.DISK and _UNKNOWN in transfer.sources.values():
-        return "The files cannot be copied, because they are not on a reachable host's disk"
+    if not volume or transfer.new.subpath:
+        return (
+            "To keep them, keep that mount. If it came from a VOLUME of the image, add "
+            f"'{transfer.changes[0].path}' to the service's volumes"
+        )
+    if transfer.new.kind is not homes.Kind.DISK:
+        return (
+            "Files are copied only to the data disk. For that, use a named volume without "
+            f"driver_opts, and {data_loss.RUN_ON_DISK}"
+        )
+    if (
+        transfer.host in facts.answering | facts.silent
+        and _UNKNOWN in transfer.sources.values()
+    ):
+        return "The files can be copied only while their host is reachable"
+    if transfer.host == transfer.old.data:
+        return (
+            "'up' cannot copy this kind of volume. Save the files with 'azure-swarm cp', "
+            "accept this change, and copy them back"
+        )
     if len(transfer.sources) > 1:
         return f"There are separate files on {' and on '.join(transfer.sources)}"
 
-    is_used = transfer.targets or _list_other_users(facts, transfer)
+    is_used = transfer.targets or _is_target_mounted(facts, transfer)
     if volume in filled or (is_used and not transfer.is_copied):
         return (
             f"Volume '{volume}' has or receives other files. Use a new volume name, "
             "and 'up' copies the files"
         )
-    for spec in _list_others(facts, transfer):
-        if transfer.old.data in homes.list_written(spec):
+    for service in _list_others(facts, transfer):
+        name = Service(service).name
+        # A service that only reads would be left with an outdated copy.
+        is_user = transfer.old.data in _list_sources({name: service})
+        if is_user and (name in wanted or not facts.is_finished(service)):
             return (
-                f"Service '{spec['Name']}' writes to the same files. Make the same change "
-                "in that service, and 'up' copies the files"
+                f"Service '{name}' uses the same files. Make the same change in that "
+                "service, or remove it in an earlier update, and 'up' copies the files"
             )
     return ""
 
 
 def _list_others(facts: copies.Facts, transfer: Transfer) -> list[ApiObject]:
-    """List the specs of the live services that take no part in a transfer."""
-    specs = [service["Spec"] for service in facts.services]
-    return [spec for spec in specs if spec["Name"] not in transfer.services]
+    """List the live services that take no part in a transfer."""
+    return [
+        item for item in facts.services if Service(item).name not in transfer.services
+    ]
 
 
-def _list_other_users(facts: copies.Facts, transfer: Transfer) -> list[ApiObject]:
-    """List the specs of the other services that already mount a transfer's new volume."""
+def _is_target_mounted(facts: copies.Facts, transfer: Transfer) -> bool:
+    """True if another service already mounts a transfer's new volume."""
     others = _list_others(facts, transfer)
-    return [spec for spec in others if transfer.new.data in homes.list_volumes(spec)]
+    return any(transfer.new.data in homes.list_volumes(service) for service in others)
 
 
 def _describe_source(change: mounts.Change) -> str:
@@ -225,7 +242,7 @@ async def _observe(
     anonymous = await anonymous_volumes.list_guarded(client, facts, services)
     groups: dict[tuple[mounts.Location, mounts.Location], list[mounts.Change]] = {}
     for service in services:
-        for change in _list_changes(facts, service["Spec"], wanted, anonymous):
+        for change in _list_changes(client, facts, service["Spec"], wanted, anonymous):
             if data_loss.is_allowed(
                 _name_source(change), client.options.allow_data_loss
             ):
@@ -249,13 +266,19 @@ async def _observe(
             [volume for volume in anonymous if volume.name == old.data],
         )
         # A finished job keeps its old spec after the copy, since any update would rerun it.
-        is_done = transfer.is_copied or _list_other_users(facts, transfer)
+        is_done = transfer.is_copied or _is_target_mounted(facts, transfer)
         if not (is_done and all(map(facts.is_finished, users))):
             transfers.append(transfer)
+        elif transfer.has_files and not transfer.is_copied:
+            warn(
+                f"Job '{changes[0].service}' switches to volume '{new.data}', which is in "
+                f"use. Its earlier files stay in {_describe_source(changes[0])}."
+            )
     return sorted(transfers, key=lambda transfer: not transfer.has_files)
 
 
 def _list_changes(
+    client: SwarmClient,
     facts: copies.Facts,
     live: ApiObject,
     wanted: Wanted,
@@ -272,20 +295,27 @@ def _list_changes(
         return
 
     sources = _list_sources(wanted)
-    for spec in _list_new(facts.services, wanted):
-        if _get_application(spec) == _get_application(live):
-            for change in mounts.list_changes(live, spec):
-                if change.new.data and change.old.data not in sources:
-                    yield change
+    for spec in _list_successors(client, facts.services, live):
+        for change in mounts.list_changes(live, spec):
+            if change.new.data and change.old.data not in sources:
+                yield change
 
 
-def _list_new(services: Sequence[ApiObject], wanted: Wanted) -> list[ApiObject]:
+def _list_successors(
+    client: SwarmClient,
+    services: Sequence[ApiObject],
+    removed: ApiObject,
+) -> Iterator[ApiObject]:
+    """List the new services that may be a removed one, if it or its application is renamed."""
     live = {service["Spec"]["Name"] for service in services}
-    return [spec for name, spec in wanted.items() if name not in live]
-
-
-def _get_application(spec: ApiObject) -> str | None:
-    return names.get_stack(spec.get("Labels"))
+    application = names.get_stack(removed.get("Labels"))
+    was_declared = removed["Name"] in client.former_services
+    for name in sorted(client.planned_mounts.keys() - live):
+        spec = client.planned_mounts[name]
+        is_sibling = application and names.get_stack(spec.get("Labels")) == application
+        is_namesake = name.partition("_")[2] == removed["Name"].partition("_")[2]
+        if is_sibling or (was_declared and is_namesake):
+            yield spec
 
 
 def _list_sources(wanted: Wanted) -> set[str]:

@@ -28,9 +28,12 @@ async def perform(
         context.progress(f"copying files to volume {volume}")
         root = f"{disk.FOLDER}/{source}" if transfer.host == data_loss.DISK else source
         await HostDisk(client, host).import_files(root, transfer.old.subpath, volume)
+        originals = f"are kept in '{root}' on {transfer.host}"
+        if transfer.host in client.leaving:
+            originals = f"are deleted with {transfer.host} at the end of this update"
         context.info(
             f"Volume '{volume}' now has the files of {transfer.changes[0].path}. "
-            f"The originals are kept in '{root}' on {transfer.host}."
+            f"The originals {originals}."
         )
 
     for service in services:

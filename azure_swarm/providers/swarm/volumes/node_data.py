@@ -23,7 +23,7 @@ async def check_plan(
     """Check the program's mounts and hosts for data loss, and return the hosts that it removes."""
     facts = await copies.read_swarm(client)
     transfers = await mount_changes.plan(client, facts, warn)
-    affected = mount_changes.list_affected(facts.services, client.planned_mounts)
+    affected = mount_changes.list_affected(client, facts.services)
     # Each of these services restarts or is removed.
     volumes = await anonymous_volumes.list_guarded(client, facts, affected)
     discarded = [

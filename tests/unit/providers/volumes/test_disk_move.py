@@ -328,13 +328,6 @@ def test_a_volume_that_gets_another_name_is_pointed_out(world, store):
     )
 
 
-def test_a_renamed_application_is_refused_if_its_volume_gets_another_name(world):
-    place = world.bring("worker-0", {"shop_db": ["shop_data"]})
-
-    with pytest.raises(kit.ResourceError, match="mounts its volume 'shop_data'"):
-        world.provider.preview_update(place, services={"blog_db": ["blog_data"]})
-
-
 def test_the_disk_visits_no_host_for_old_data_of_a_service_that_is_on_it(world, store):
     world.volumes.put_on_host("manager-0", "shop_data")
 
