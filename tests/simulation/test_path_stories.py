@@ -8,6 +8,7 @@ from unittest import mock
 
 import pytest
 
+from azure_swarm.providers.swarm.volumes import disk_services
 from tests.simulation.data import judge, world
 from tests.simulation.data.program import Service
 from tests.simulation.test_data_stories import Story
@@ -80,3 +81,20 @@ def test_a_failed_copy_is_repeated_and_cannot_be_reverted_afterwards(source):
         refusal = story.fail(db={"mounts": old})
 
     assert "'allowDataLoss[0]' shop_new" in refusal
+
+
+def test_a_disk_move_does_not_pause_a_service_that_has_just_left_the_disk():
+    story = _prepare_copy("bind mount")
+    start = disk_services.start
+
+    async def start_and_die(*arguments):
+        await start(*arguments)
+        story.world.dead = True
+
+    with mock.patch.object(disk_services, "start", start_and_die):
+        assert story.stage.up() != 0
+    story.stage.take_back(story.stage.deployed)
+
+    story.up(allowed=("shop_new",))
+
+    assert len(story.list_hosts("shop_db")) == 1

@@ -155,9 +155,7 @@ class DiskMove:
             # data found on the disk.
             await self._bring(plan.route[0])
             plan = await self._plan()
-        await disk_services.stop(
-            self._client, self._context, plan.stopping, kept=plan.anonymous
-        )
+        await self._stop(plan)
         if any(map(homes.list_off_disk, specs)):
             late = _choose_sources(await self._gather(), self._volumes)
             if late.keys() - plan.copied.keys():
@@ -201,6 +199,20 @@ class DiskMove:
                     "Fix the error, and run 'up' again."
                 )
             raise failure
+
+    async def _stop(self, plan: _Plan) -> None:
+        """Pause the plan's services, unless a concurrent update takes them off the data disk."""
+        data = self._volumes | {transfer.old.data for transfer in plan.transfers}
+
+        def is_affected(spec: ApiObject) -> bool:
+            # A spec does not show the anonymous volumes of its image.
+            if plan.anonymous or disk.follows(spec):
+                return True
+            return any(home.data in data for home in homes.list_homes(spec))
+
+        await disk_services.stop(
+            self._client, self._context, plan.stopping, is_affected, plan.anonymous
+        )
 
     async def _plan(self) -> _Plan:
         """Plan the disk move from the current state of the swarm, the hosts and Azure.
