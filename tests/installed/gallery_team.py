@@ -37,7 +37,7 @@ def shell(user, line, stdin=b""):
     )
 
 
-def query(user, statement):
+def query(user, statement, service="db"):
     """Run SQL in the database's own container, and return the output."""
     psql = ["psql", "--username=postgres", "-Atc", statement]
-    return user.run("azure-swarm", "exec", "db", "--", *psql).strip()
+    return user.run("azure-swarm", "exec", service, "--", *psql).strip()

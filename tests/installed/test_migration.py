@@ -13,6 +13,7 @@ import signal
 import subprocess
 
 import pytest
+import yaml
 
 from tests import waiting
 from tests.e2e import environment
@@ -280,3 +281,48 @@ def test_a_volume_on_the_hosts_own_disk_is_copied(user):
     on_host(user, "docker service rm other")
     assert done.returncode == 0, done.stderr
     assert on_host(user, "ls /var/lib/docker/volumes/plain/_data") == "token.txt\n"
+
+
+@contextlib.contextmanager
+def edit_compose(user):
+    file = user.repository / "compose.yaml"
+    content = yaml.safe_load(file.read_text())
+    yield content
+    file.write_text(yaml.safe_dump(content))
+
+
+def test_the_volume_of_the_image_survives_a_release(user, migrated):
+    with (user.repository / "db/Dockerfile").open("a") as dockerfile:
+        dockerfile.write("ENV RELEASE=2\n")
+
+    user.run("azure-swarm", "up")
+
+    assert must(user, "azure-swarm exec db -- printenv RELEASE").stdout == b"2\n"
+    assert read_rows(user) == ROWS
+
+
+def test_a_new_host_gets_the_image_volume_and_a_formerly_anonymous_one(user, migrated):
+    pgdata = "/var/lib/postgresql/data"
+    # Removing this label later leaves a running task with an anonymous volume.
+    ephemeral = {"deploy": {"labels": {"azure-swarm.ephemeral": pgdata}}}
+    with edit_compose(user) as content:
+        content["services"]["old"] = content["services"]["db"] | ephemeral
+    user.run("azure-swarm", "up")
+    query(user, "CREATE TABLE kept AS SELECT 42", "old")
+    with edit_compose(user) as content:
+        del content["services"]["old"]["deploy"]
+    user.run("azure-swarm", "up")
+    old_host = user.sandbox.find("manager-0")
+    must(user, "azure-swarm pulumi config set managerSize Standard_D2as_v5")
+
+    refused = shell(user, "azure-swarm preview 2>&1")
+    with edit_compose(user) as content:
+        content["services"]["old"]["volumes"] = [f"rows:{pgdata}"]
+        content["volumes"]["rows"] = None
+    user.run("azure-swarm", "up")
+
+    assert refused.returncode != 0
+    assert b"mount a named volume at exactly that path" in refused.stdout
+    assert user.sandbox.find("manager-0") != old_host
+    assert query(user, "TABLE kept", "old") == "42"
+    assert read_rows(user) == ROWS

@@ -5,12 +5,12 @@ services:
     init: true
     ports: ["80:8080"]
     volumes: ["uploads:/app/uploads"]
+  # The database has only its image's VOLUME.
   db:
     build: db
     environment:
       POSTGRES_PASSWORD: ${DB_PASSWORD}
       PGPASSWORD: ${DB_PASSWORD}
-    volumes: ["data:/var/lib/postgresql/data"]
     healthcheck:
       test: [CMD, pg_isready, --host=127.0.0.1]
       interval: 10s
@@ -24,7 +24,6 @@ services:
     configs: [recipe]
     deploy: {replicas: 0}
 volumes:
-  data:
   uploads:
 secrets:
   token: {file: token.txt}
