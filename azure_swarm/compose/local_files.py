@@ -135,10 +135,11 @@ def _replace_mount(
     is_writable = any(_has_writable_tmpfs(spec, volume["target"]) for spec in deployed)
     if not is_file:
         _refuse_writable_folder(volume)
-        if is_writable and local_folders.is_empty(source):
+        if local_folders.is_empty(source):
+            effect = "is lost when the task ends" if is_writable else "is rejected"
             reason = (
-                "is an empty folder in memory, and what the container writes there "
-                "is lost when the task ends; use a named volume for data"
+                "is an empty folder in memory, and anything that the container writes "
+                f"there {effect}; use a named volume for data"
             )
             project.warn(path, reason)
     elif not volume.get("read_only"):

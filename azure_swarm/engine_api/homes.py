@@ -155,7 +155,7 @@ def find_home(spec: ApiObject, mount: ApiObject) -> Home:
         if mount.get("ReadOnly") or is_of_every_host(folder):
             return Home(target, data, Kind.NOWHERE, "the folder is the host's own")
         advice = "use a named volume without driver_opts"
-        return Home(target, data, Kind.HOST, f"it is the folder {folder}", advice)
+        return Home(target, data, Kind.HOST, f"only one host has {folder}", advice)
 
     if mount.get("Type") == "cluster" or driver != "local":
         return Home(target, name, Kind.SHARE, "a plugin keeps it")

@@ -205,7 +205,7 @@ def test_a_new_service_continues_with_the_volume_of_a_removed_service(fast_lab):
     rows = story.read()
 
     warning = story.up(db=None, pg=service("new:/pg"))
-    assert "declare the volume with that 'name:'" in warning
+    assert "declare the volume with its old 'name:'" in warning
     story.declared = {"kept": {"name": "notes_old"}}
     story.up(pg=service("new:/pg", "kept:/data"))
 

@@ -45,17 +45,24 @@ def run(
     no_tty: bool = False,
 ) -> int:
     """Run a one-off job based on a service, using the command after `--` or in `--cmd`."""
-    match list(itertools.dropwhile(lambda word: word in _IMPLIED, words)):
+    given = list(itertools.dropwhile(lambda word: word in _IMPLIED, words))
+    match given:
         case ["--", line] if not cmd:
             arguments = _split(line)
         case ["--", *arguments] if not cmd:
             pass
         case []:
             arguments = _split(cmd)
+        case [option, *_] if option.startswith("-") and option != "--":
+            raise operate.ToolError(
+                f"'run' has no option {option.partition('=')[0]}. To set a variable, start "
+                "the command with 'env NAME=VALUE'. To mount the volumes, add --volumes."
+            )
         case _:
             arguments = []
     if not arguments:
-        example = stack.hints.make("run", SERVICE=service or "web", CMD="env")
+        line = cmd or shlex.join(word for word in given if word != "--")
+        example = stack.hints.make("run", SERVICE=service or "web", CMD=line or "env")
         raise operate.ToolError(
             f"There must be one command, after -- or as in '{example}'; "
             f"got '{shlex.join(filter(None, [cmd, *words]))}'."

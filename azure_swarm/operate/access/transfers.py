@@ -40,6 +40,9 @@ class _Progress:
         self.flush = pipe.flush
 
     def __str__(self) -> str:
+        # The padding of a tar stream would distort a small size.
+        if self._bytes < 1e6:
+            return "less than 1 MB"
         return f"{self._bytes / 1e6:,.2f} MB"
 
     def read(self, size: int) -> bytes:

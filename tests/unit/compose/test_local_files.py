@@ -56,7 +56,7 @@ def test_the_files_of_a_folder_travel_into_an_empty_one(folder):
         "/etc/conf.d/more/run.sh": ("run", 0o755),
     }
     assert spec.services["a"]["TaskTemplate"]["ContainerSpec"]["Mounts"] == [
-        {"Type": "tmpfs", "Target": "/etc/conf.d"}
+        {"Type": "tmpfs", "Target": "/etc/conf.d", "ReadOnly": True}
     ]
 
 
@@ -138,13 +138,13 @@ def test_an_empty_folder_at_home_is_refused_without_the_advice_to_add_ro(
     assert ":ro" not in refused.value.text
 
 
-def test_an_empty_folder_with_ro_keeps_its_mount_and_warns_of_loss(folder, data):
+def test_an_empty_folder_with_ro_is_read_only_and_causes_a_warning(folder, data):
     spec = _convert(folder, "./data:/x:ro")
 
     assert spec.services["a"]["TaskTemplate"]["ContainerSpec"]["Mounts"] == [
-        {"Type": "tmpfs", "Target": "/x"}
+        {"Type": "tmpfs", "Target": "/x", "ReadOnly": True}
     ]
-    assert "is lost when the task ends" in spec.warnings[0].reason
+    assert "writes there is rejected" in spec.warnings[0].reason
 
 
 @pytest.mark.parametrize("volume", ["./conf/k:/x:ro", "./conf:/x:ro"])

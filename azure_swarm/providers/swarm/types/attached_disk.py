@@ -131,7 +131,7 @@ class AttachedDisk(kit.ResourceType):
         inputs: Plain,
     ) -> Plain:
         """Report which services will stop, and fail if the volumes do not fit on the data disk."""
-        _warn_of_new_names(context, state, inputs)
+        self._warn_of_new_names(context, state, inputs)
         await self._client.try_read(
             lambda client: self._make_move(client, context, inputs, state).announce()
         )
@@ -161,24 +161,28 @@ class AttachedDisk(kit.ResourceType):
         inputs: Plain,
     ) -> Plain:
         """Move the data disk to the desired host, and copy any added volumes to the disk."""
-        _warn_of_new_names(context, state, inputs)
+        self._warn_of_new_names(context, state, inputs)
         move = self._make_move(self._client.get(), context, inputs, state)
         await move.perform(self._precaution)
         return {}
 
+    def _warn_of_new_names(
+        self, context: kit.Context, state: Plain, inputs: Plain
+    ) -> None:
+        """Warn if an update adds volumes while it abandons those of a removed service.
 
-def _warn_of_new_names(context: kit.Context, state: Plain, inputs: Plain) -> None:
-    """Warn if new services may replace a removed service without its volumes.
-
-    `mount_changes` refuses this only if it recognizes a rename.
-    """
-    before = state["services"]
-    after = inputs["services"]
-    added = ", ".join(sorted(after.keys() - before.keys()))
-    for name in sorted(before.keys() - after.keys()) if added else ():
-        for volume in sorted(set(before[name]) - disk.collect_volumes(after)):
+        `mount_changes` refuses this only if it recognizes a rename.
+        """
+        client = self._client.find()
+        remaining = {*inputs["services"], *(client.planned_mounts if client else ())}
+        before = state["services"]
+        removed = {name: before[name] for name in before if name not in remaining}
+        wanted = disk.collect_volumes(inputs["services"])
+        unused = sorted(disk.collect_volumes(removed) - wanted)
+        new = sorted(wanted - disk.collect_volumes(before))
+        if unused and new:
             context.warn(
-                f"Service '{name}' is removed, and no new service ({added}) mounts its "
-                f"volume '{volume}'. To continue with its files, declare the volume with "
-                "that 'name:'. Otherwise, they stay unused on the data disk."
+                f"No service mounts {', '.join(unused)} any more, and those files are not "
+                f"copied to {', '.join(new)}. They stay on the data disk. To continue with "
+                "them, declare the volume with its old 'name:'."
             )

@@ -106,7 +106,7 @@ async def warn_of_anonymous(
     client: SwarmClient, context: kit.Context, service_id: str
 ) -> None:
     """Warn if a deployed task has an anonymous volume, for example from an unreadable image."""
-    service, tasks, nodes = await convergence.read_service(client, service_id)
+    service, tasks, nodes = await convergence.poll_service(client, service_id)
     facts = copies.Facts([service], tasks, nodes)
     for volume in await anonymous_volumes.list_guarded(client, facts, [service]):
         context.warn(f"{volume.describe_loss('the next restart').text}.")

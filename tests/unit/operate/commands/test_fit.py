@@ -85,6 +85,7 @@ class Stack:
         status = {"State": "running", "ContainerStatus": {"ContainerID": "c1"}}
         task = samples.make_task(ServiceID="id-monitoring_prometheus", Status=status)
         return {
+            "/containers/json": [],
             "/info": {"Swarm": {"ControlAvailable": True}},
             "/nodes": nodes,
             "/services": self.services,

@@ -213,6 +213,15 @@ def test_there_must_be_one_command(cmd, words):
 
 
 @pytest.mark.parametrize(
+    ("words", "message"),
+    [(["-e", "web", "--", "ls"], "has no option -e"), (["echo", "hi"], "'echo hi''")],
+)
+def test_other_forms_of_docker_compose_are_explained(words, message):
+    with pytest.raises(operate.ToolError, match=message):
+        run.run(open_stack(test_sessions.make_stack()), "web", "", words)
+
+
+@pytest.mark.parametrize(
     ("volumes", "read_only"),
     [
         (one_off.Volumes.READ, [True, True, True]),

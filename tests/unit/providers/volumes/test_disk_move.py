@@ -324,7 +324,7 @@ def test_a_volume_that_gets_another_name_is_pointed_out(world, store):
     )
 
     assert world.provider.warnings[0].startswith(
-        "Service 'store' is removed, and no new service (blog) mounts its volume 'shop_data'."
+        "No service mounts shop_data any more, and those files are not copied to blog_data."
     )
 
 
