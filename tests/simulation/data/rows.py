@@ -28,6 +28,7 @@ The invariants ask the plans and the files, and never the code that they are abo
 
 import dataclasses
 import itertools
+import re
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -351,7 +352,8 @@ class Ledger(memory_volumes.Volumes):
 
 def get_name(container: Container, mount: Mount) -> str:
     """Return the name by which `allowDataLoss` refers to the source of a mount."""
-    if not mount.is_anonymous:
+    # During a copy, a service mounts its anonymous volume by the name that Docker gave it.
+    if not re.fullmatch("[0-9a-f]{64}", mount.source):
         return mount.source
     return program.Mount("", mount.target).get_name(_read_service(container.name))
 
