@@ -17,7 +17,8 @@ These are the limits that the manual states:
 - An anonymous volume that runs without a generated name is lost if its task fails or its
   host stops. It is not guarded if its service has several replicas when `up` begins,
   or if its task only starts during the `up` that removes its service.
-- A renamed service inherits a path only if no service mounts the old source any more.
+- A renamed service inherits a path only if no service mounts the old source any more. If
+  it mounts nothing there, it cannot be told from a new service that replaces a removed one.
 - A volume off the disk that no service mounts may go with its host.
 - A folder of the hosts that services only read is not guarded.
 - A task is pinned to its host only by an `up` whose `allowDataLoss` lacks its volume. Until
@@ -263,6 +264,7 @@ class Ledger(memory_volumes.Volumes):
         own = _read_service(container.name)
         plan = self.plans[-1]
         mounted = _list_volumes(plan)
+        targets = {mount.target for mount in container.mounts}
         for (service, target), rows in self._paths.items():
             is_renamed = own in plan.names and _read_role(service) == _read_role(own)
             for number, source in rows.items():
@@ -270,7 +272,10 @@ class Ledger(memory_volumes.Volumes):
                 # An added replica starts with an anonymous volume of its own.
                 if row is None or (row.owner and container.task["Slot"] > 1):
                     continue
-                if service == own or (is_renamed and source not in mounted):
+                is_inherited = row.owner or (
+                    target in targets and source not in mounted
+                )
+                if service == own or (is_renamed and is_inherited):
                     yield target, number, row
 
     def _check_reader(
