@@ -164,7 +164,10 @@ def mirror(project: pathlib.Path) -> None:
     """Create or update the mirror, without the stacks' configurations."""
     project.mkdir(exist_ok=True)
     for link in project.iterdir():
-        if link.is_symlink() and not link.exists():
+        # Another clone that shares this SANDBOX_HOME may have created the links.
+        if link.is_symlink() and not (
+            link.exists() and link.readlink().is_relative_to(get_original())
+        ):
             link.unlink()
 
     stacks = [read(path) for path in get_original().glob("Pulumi.*.yaml")]

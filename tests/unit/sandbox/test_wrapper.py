@@ -452,3 +452,18 @@ def test_only_the_sandboxs_pulumi_may_use_the_stand_in_for_azure():
     assert done.stderr.startswith(
         "azure-swarm: Only the sandbox's own pulumi may use its stand-in for Azure"
     )
+
+
+def test_a_second_clone_with_the_same_home_runs_its_own_program(
+    wrapper, tmp_path, monkeypatch
+):
+    project = tmp_path / "home/project"
+    for clone in ("first", "second"):
+        (tmp_path / clone).mkdir()
+        (tmp_path / clone / "__main__.py").write_text(clone)
+        monkeypatch.setenv("SANDBOX_PROJECT", str(tmp_path / clone))
+
+        wrapper.mirror(project)
+
+    assert (project / "__main__.py").read_text() == "second"
+    assert (project / wrapper.PROGRAM).readlink() == tmp_path / "second"
