@@ -636,6 +636,11 @@ class Script:
         backup = self._volumes.read_backup()
         if name not in backup:
             raise self._make_error(f"The backup has no volume '{name}'.")
+        current = self._disk.get(prefix + name, Folder())
+        if current.list_files() and not backup[name].list_files():
+            raise self._make_error(
+                f"Volume '{name}' has no files in this backup, which may be older than its mount."
+            )
         self._copy(backup[name], prefix + name)
 
     def _fetch_kept(self, name: str, restore: str, kept: str) -> None:

@@ -186,6 +186,8 @@ def test_a_failed_copy_names_the_stopped_service_and_is_repeated(fast_lab):
 
     with story.keeping(PGDATA):
         assert "stay stopped: notes_db" in story.ada.run(UP).text
+        status = story.ada.run("status")
+        assert (status.code, "PAUSED  Service notes_db" in status.text) == (1, True)
         story.up()
 
 

@@ -6,6 +6,7 @@ Where a message recommends an edit, the test makes that edit and checks the rows
 import pytest
 
 from azure_swarm.engine_api import Service
+from tests.doubles import memory_volumes
 from tests.team import notes
 from tests.team.data_story import LARGER, ON_WORKER, Story, service
 
@@ -37,7 +38,7 @@ def test_a_moved_data_folder_is_copied_and_does_not_return_to_older_files(fast_l
         story.up(db=service("./data/postgres:/data"))
     assert story.volumes.read_disk("notes_folder.data")[: len(rows)] == rows
 
-    assert "Use a new volume name" in story.refuse(db=service("./data:/data"))
+    assert "use a new volume name" in story.refuse(db=service("./data:/data"))
     with story.keeping():
         story.up(db=service("third:/data"))
 
@@ -93,8 +94,9 @@ def test_a_new_mount_inside_a_volume_gets_the_files_that_it_hides(fast_lab):
     story.volumes.disk["notes_data"].create("uploads").rows.append(-1)
 
     with story.keeping():
-        story.up(db=service("data:/data", "uploads:/data/uploads"))
+        output = story.up(db=service("data:/data", "uploads:/data/uploads"))
 
+    assert "are kept in '/var/lib/azure-swarm/volumes/notes_data/uploads'" in output
     assert story.read("/data/uploads")[0] == -1
 
 
@@ -262,3 +264,28 @@ def test_a_network_share_is_not_replaced_without_consent(fast_lab):
     story = Story(fast_lab, declared={"share": share}, db=service("share:/data"))
 
     assert "cannot copy this kind of volume" in story.refuse(db=service("data:/data"))
+
+
+@pytest.mark.long
+def test_a_new_volume_is_not_called_backed_up_until_the_next_backup(fast_lab):
+    story = Story(fast_lab, db=service("old:/data"))
+    story.ada.must("backup")
+
+    def read_backup():
+        (row,) = story.ada.run("status --json").json["swarm"]["mounts"]
+        return row["backup"]
+
+    assert "run 'backup' after this update" in story.up(db=service("new:/data"))
+    story.ada.must("refresh --yes")
+    assert read_backup() == "none since the volume was added"
+    story.ada.must("backup")
+    assert read_backup().startswith("dev-")
+
+
+@pytest.mark.long
+def test_a_backup_from_before_a_copy_does_not_empty_the_volume(fast_lab):
+    story = Story(fast_lab, db=service("data:/data"))
+    story.ada.must("backup")
+    story.volumes.read_backup = lambda: {"notes_data": memory_volumes.Folder()}
+
+    assert "has no files in this backup" in story.refuse("restore notes_data --yes")

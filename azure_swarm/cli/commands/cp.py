@@ -150,7 +150,11 @@ def _download_backup(
 
     async def download(hosts: Hosts) -> None:
         client = SwarmClient(hosts, stack.swarm.managers)
-        found = await remote_paths.resolve_name(stack, client, name)
+        try:
+            found = await remote_paths.resolve_name(stack, client, name)
+        except operate.ToolError:
+            # A backup may contain a volume that has since been renamed or removed.
+            found = name
         volume, inner_path = remote_paths.require_volume(
             found, path, "backups contain only volumes"
         )

@@ -25,6 +25,7 @@ from azure_swarm.operate.health import (
     status,
 )
 from azure_swarm.operate.health.observations import Observation
+from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
@@ -71,7 +72,10 @@ def _describe(stack: Stack, *, as_json: bool) -> tuple[str, int]:
     swarm, error = inspection.inspect_swarm(stack)
     seen = Observation(stack.hints, stack.swarm, swarm=swarm, swarm_error=error)
     if backup := last_backup.find(seen.desired, stack.cloud):
-        outputs = dataclasses.replace(outputs, backup=str(backup))
+        newer = last_backup.list_newer_volumes(
+            backup, state.read_volume_times(stack.export)
+        )
+        outputs = dataclasses.replace(outputs, backup=str(backup), newer_volumes=newer)
     outputs = dataclasses.replace(outputs, hint=spreading.make_hint(swarm, stack.hints))
     answers = operate.run(endpoints.probe_all(outputs.urls))
     survey = None

@@ -5,7 +5,15 @@ import posixpath
 import shlex
 
 from azure_swarm import operate
-from azure_swarm.engine_api import ApiObject, Service, Task, disk, homes, judgement
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    Task,
+    disk,
+    homes,
+    judgement,
+    mounts,
+)
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.services import convergence
@@ -72,32 +80,26 @@ def require_volume(found: ApiObject | str, path: str, reason: str) -> tuple[str,
     """Return the volume that contains a path of a service or volume, and the path in it."""
     if isinstance(found, str):
         return found, path
-    mount = _find_mount(found, path)
+    location = mounts.locate(found, posixpath.normpath(path))
+    mount = location.mount
     if mount not in Service(found).volumes:
         raise operate.ToolError(
             f"{path} is not in a named volume of {Service(found).name}, and {reason}."
         )
-    subpath = (mount.get("VolumeOptions") or {}).get("Subpath", "")
-    relative = posixpath.relpath(path, mount["Target"])
-    slash = "/" if path.endswith(("/", "/.")) else ""
-    return mount["Source"], posixpath.join("/", subpath, relative) + slash
+    folder = f"{posixpath.normpath(path)}/"
+    for target, inner in mounts.index(found).items():
+        if target.startswith(folder) and inner.get("Source"):
+            raise operate.ToolError(
+                f"{path} contains another mount at {target}, and {reason}. Copy "
+                f"{mount['Source']}:PATH and {Service(found).name}:{target} separately."
+            )
+    slash = "/" if location.subpath and path.endswith(("/", "/.")) else ""
+    return location.data, f"/{location.subpath}{slash}"
 
 
 def get_storage(service: ApiObject, path: str) -> homes.Kind:
     """Return the kind of storage that a path in a service's container is on."""
-    kinds = {home.target: home.kind for home in homes.list_homes(service)}
-    return kinds.get(_find_mount(service, path).get("Target", ""), homes.Kind.NOWHERE)
-
-
-def _find_mount(service: ApiObject, path: str) -> ApiObject:
-    """Return the innermost mount that contains a path, or an empty mapping."""
-    folder = f"{posixpath.normpath(path)}/"
-    mounts = [
-        mount
-        for mount in Service(service).mounts
-        if folder.startswith(f"{mount['Target'].rstrip('/')}/")
-    ]
-    return max(mounts, key=lambda mount: len(mount["Target"]), default={})
+    return mounts.locate(service, posixpath.normpath(path)).kind
 
 
 async def _list_tasks(

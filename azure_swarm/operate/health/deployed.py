@@ -89,8 +89,8 @@ async def _wait_for_sites(
 
 
 def get_exit_code(seen: Observation) -> int:
-    """Return 1 if a failed release is deployed or the swarm, a URL or a site fails; otherwise 0."""
-    if failed_releases.list_names(seen):
+    """Return 1 if a service has failed or is paused, or if the swarm, a URL or a site fails."""
+    if failed_releases.list_names(seen) or seen.paused:
         return 1
     if seen.swarm_error or (seen.sites and site_checks.list_missing(seen.sites)):
         return 1

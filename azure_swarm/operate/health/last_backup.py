@@ -1,6 +1,7 @@
 """Looks up the data disk's most recent backup, for `status` and `doctor`."""
 
 import datetime
+from collections.abc import Mapping
 
 from azure_swarm import operate
 from azure_swarm.operate import clouds
@@ -45,6 +46,13 @@ def find(desired: state.DesiredSwarm, cloud: clouds.Cloud) -> LastBackup | None:
         return operate.run(ask_azure())
     except kit.ResourceError as error:
         return LastBackup(error=str(error))
+
+
+def list_newer_volumes(backup: LastBackup, added_at: Mapping[str, str]) -> list[str]:
+    """List the volumes that were added to the data disk after a backup."""
+    if not backup.name:
+        return []
+    return [name for name, time in added_at.items() if _measure_age(time) < backup.age]
 
 
 def _measure_age(time: str) -> datetime.timedelta:

@@ -23,6 +23,7 @@ from azure_swarm.operate.health import (
     observations,
     site_checks,
     site_probes,
+    volume_checks,
 )
 from azure_swarm.operate.health.observations import Observation, Swarm, list_drift
 from azure_swarm.operate.stack import pulumi_cli, state
@@ -46,6 +47,8 @@ class Status:
     """A description of the data disk's most recent backup."""
     hint: str = ""
     """A suggestion for spreading tasks more evenly across the hosts."""
+    newer_volumes: Sequence[str] = ()
+    """The volumes that were added after the most recent backup."""
 
 
 def make_status(stack: str, outputs: Mapping[str, Any]) -> Status:
@@ -173,10 +176,15 @@ def make_text(status: Status, observation: Observation) -> str:
     parts.append(_tabulate(urls))
     if observation.sites:
         parts.append(site_checks.make_text(observation.sites))
-    for finding in failed_releases.check_releases(observation):
-        parts.append(
-            f"FAILED  {finding.what} {finding.why}\n        > {finding.command}"
-        )
+    problems = {
+        "FAILED": failed_releases.check_releases(observation),
+        "PAUSED": volume_checks.check_waiting(observation),
+    }
+    for title, findings in problems.items():
+        for finding in findings:
+            parts.append(
+                f"{title}  {finding.what} {finding.why}\n        > {finding.command}"
+            )
     return "\n\n".join(part for part in parts if part)
 
 
@@ -258,11 +266,13 @@ def _list_mounts(status: Status, swarm: Swarm) -> list[dict[str, str]]:
     for name, spec in sorted(swarm.specs.items()):
         for home in homes.list_homes(swarm.complete_mounts(spec)):
             is_on_disk = home.kind is homes.Kind.DISK
+            is_newer = home.data in status.newer_volumes
+            backup = "none since the volume was added" if is_newer else status.backup
             row = {
                 "mount": f"{name}:{home.target}",
                 "data": home.data,
                 "home": home.kind.value,
-                "backup": status.backup if is_on_disk else "",
+                "backup": backup if is_on_disk else "",
                 "reason": home.reason,
             }
             rows.append(row)

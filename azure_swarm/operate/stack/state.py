@@ -413,6 +413,13 @@ def find_disk(export: _Export | None) -> dict[str, Any] | None:
     return next(iter(_list_inputs(export, _DISK)), None)
 
 
+def read_volume_times(export: _Export | None) -> dict[str, str]:
+    """Return the time in ISO 8601 at which an update added each volume to the data disk."""
+    for entry in list_current(export, "swarm:index:AttachedDisk"):
+        return dict(entry.get("outputs", {}).get("addedAt") or {})
+    return {}
+
+
 def is_owned(export: _Export | None, resource_id: str) -> bool:
     """True if destroying the stack deletes the Azure resource with this id."""
     return any(

@@ -400,6 +400,9 @@ class AttachedDisk(base.Resource):
     token = "swarm:index:AttachedDisk"
     secret_inputs = ["registry_auths"]
 
+    added_at: pulumi.Output[Mapping[str, Any]]
+    """The time at which an update added each volume. Older backups do not contain it."""
+
     def __init__(self, name: str, args: AttachedDiskArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 

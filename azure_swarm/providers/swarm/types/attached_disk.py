@@ -1,5 +1,6 @@
 """AttachedDisk: keeps the data disk, which stores volumes, attached to the storage host."""
 
+import datetime
 import functools
 
 from azure_swarm.engine_api import disk
@@ -65,6 +66,12 @@ class AttachedDisk(kit.ResourceType):
             "the services stop for a disk move. Each entry contains `username`, `password` "
             "and `serveraddress`. Empty by default.",
             secret=True,
+        ),
+    }
+    outputs = {
+        "addedAt": kit.Property(
+            "object",
+            "The time at which an update added each volume. Older backups do not contain it.",
         ),
     }
 
@@ -141,7 +148,7 @@ class AttachedDisk(kit.ResourceType):
         """Attach the data disk to its host, and copy the existing volumes to the disk."""
         move = self._make_move(self._client.get(), context, inputs, {})
         await move.perform(self._precaution)
-        return kit.CreateResult(inputs["diskId"], {})
+        return kit.CreateResult(inputs["diskId"], {"addedAt": {}})
 
     async def read(
         self,
@@ -151,7 +158,8 @@ class AttachedDisk(kit.ResourceType):
     ) -> kit.ReadResult | None:
         """Return the stored inputs unchanged; `find_drift` checks where the disk is attached."""
         inputs = self.pick_inputs(state)
-        return kit.ReadResult(resource_id, {}, inputs)
+        outputs = {key: state[key] for key in self.outputs if key in state}
+        return kit.ReadResult(resource_id, outputs, inputs)
 
     async def update(
         self,
@@ -164,7 +172,11 @@ class AttachedDisk(kit.ResourceType):
         self._warn_of_new_names(context, state, inputs)
         move = self._make_move(self._client.get(), context, inputs, state)
         await move.perform(self._precaution)
-        return {}
+        added = disk.collect_volumes(inputs["services"]) - disk.collect_volumes(
+            state["services"]
+        )
+        now = datetime.datetime.now(datetime.UTC).isoformat()
+        return {"addedAt": (state.get("addedAt") or {}) | dict.fromkeys(added, now)}
 
     def _warn_of_new_names(
         self, context: kit.Context, state: Plain, inputs: Plain

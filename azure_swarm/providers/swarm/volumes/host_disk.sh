@@ -327,6 +327,10 @@ claim)
 fetch)
     require_disk
     mount_backup "$1" "$2"
+    current=$(find_files "$(find_path "$folder/${3-}$1" '')" -print -quit)
+    if [ -n "$current" ] && [ -z "$(find_files "$backup/$1" -print -quit)" ]; then
+        fail "Volume '$1' has no files in this backup, which may be older than its mount."
+    fi
     copy "$backup/$1" "${3-}$1"
     ;;
 read-backup) # VOLUME RESTORE COMMAND...

@@ -181,8 +181,8 @@ def _find_obstacle(
     is_used = transfer.targets or _is_target_mounted(facts, transfer)
     if volume in filled or (is_used and not transfer.is_copied):
         return (
-            f"Volume '{volume}' has or receives other files. Use a new volume name, "
-            "and 'up' copies the files"
+            f"Volume '{volume}' has or receives other files. Keep the current mount, or "
+            "use a new volume name, to which 'up' copies the files"
         )
     for service in _list_others(facts, transfer):
         name = Service(service).name

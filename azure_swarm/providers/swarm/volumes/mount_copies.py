@@ -24,23 +24,34 @@ async def perform(
     """
     source = transfer.old.data
     volume = transfer.new.data
+    root = f"{disk.FOLDER}/{source}" if transfer.host == data_loss.DISK else source
     if transfer.sources and not transfer.is_copied:
         context.progress(f"copying files to volume {volume}")
-        root = f"{disk.FOLDER}/{source}" if transfer.host == data_loss.DISK else source
         await HostDisk(client, host).import_files(root, transfer.old.subpath, volume)
-        originals = f"are kept in '{root}' on {transfer.host}"
-        if transfer.host in client.leaving:
-            originals = f"are deleted with {transfer.host} at the end of this update"
-        context.info(
-            f"Volume '{volume}' now has the files of {transfer.changes[0].path}. "
-            f"The originals {originals}."
-        )
+    if transfer.has_files:
+        context.warn(_describe_result(client, transfer, root))
 
     for service in services:
         spec = service["Spec"]
         if spec["Name"] in transfer.services and disk.is_paused(spec):
             switch = functools.partial(_switch, transfer)
             await client.change(f"/services/{service['ID']}", switch)
+
+
+def _describe_result(
+    client: SwarmClient, transfer: mount_changes.Transfer, root: str
+) -> str:
+    path = f"{root}/{transfer.old.subpath}".rstrip("/")
+    originals = f"are kept in '{path}' on {transfer.host}"
+    if transfer.host in client.leaving:
+        originals = f"are deleted with {transfer.host} at the end of this update"
+    elif transfer.old.subpath:
+        originals += ", a folder that must stay as the mount point"
+    return (
+        f"Volume '{transfer.new.data}' now has the files of {transfer.changes[0].path}. "
+        f"The originals {originals}. Earlier backups do not have the files in this volume, "
+        "so run 'backup' after this update."
+    )
 
 
 def _switch(transfer: mount_changes.Transfer, spec: dict[str, Any]) -> None:

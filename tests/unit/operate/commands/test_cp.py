@@ -209,3 +209,10 @@ def test_each_separate_copy_of_a_path_is_written_once(list_targets, line, count)
 def test_bad_arguments_are_refused(list_targets, line, message):
     with pytest.raises(operate.ToolError, match=message):
         list_targets(line)
+
+
+def test_a_folder_with_another_mount_inside_is_not_read_from_one_volume():
+    with pytest.raises(
+        operate.ToolError, match="contains another mount at /data/media"
+    ):
+        remote_paths.require_volume(_SPEC, "/data", "backups contain only volumes")
