@@ -175,6 +175,7 @@ def test_markers_reach_the_service_and_nothing_that_is_written(watched, tmp_path
     assert watched.list_traces() == []
 
 
+@pytest.mark.long
 def test_a_value_that_becomes_secret_leaves_the_state_and_restarts_nothing(
     watched, tmp_path
 ):

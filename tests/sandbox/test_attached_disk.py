@@ -377,7 +377,6 @@ def test_a_host_in_memory_keeps_volumes_as_a_real_one_does(real_host):
     assert virtual_time.run(in_memory) == answers
 
 
-@pytest.mark.long
 def test_an_import_keeps_files_and_owners_also_in_memory(real_host):
     answers = virtual_time.run_in_real_time(volume_contract.play_imports(real_host))
 

@@ -153,6 +153,7 @@ def test_a_folder_keeps_its_files_under_another_name_but_not_on_another_host(fas
         assert "keep it as it is" not in story.up(db=service("pg:/data"))
 
 
+@pytest.mark.long
 def test_a_global_service_on_one_host_keeps_its_volume(fast_lab):
     story = Story(
         fast_lab, db=service("data:/data", deploy={"mode": "global", **_TIED})
@@ -180,6 +181,7 @@ def test_replicas_share_the_data_disk_as_advised(fast_lab):
     assert story.volumes.read_disk("notes_data")[: len(rows)] == rows
 
 
+@pytest.mark.long
 def test_a_committed_file_does_not_take_a_data_folder_away(fast_lab):
     story = Story(fast_lab, db=service("./uploads:/data"))
     story.ada.write("uploads/default.png", "picture")
