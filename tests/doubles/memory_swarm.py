@@ -284,6 +284,11 @@ class Machines:
         machine.engine_up = True
         if machine.swarm is not None:
             machine.swarm.objects.orchestrator.fail_tasks(machine.node_id)
+            # The engine also removes the containers of tasks that swarm has deleted.
+            tasks = machine.swarm.objects.tasks
+            for container in list(machine.files.containers.values()):
+                if container.task and container.task["ID"] not in tasks:
+                    machine.files.remove_with_volumes(container)
         if machine.state == "active" and not machine.disk_key:
             machine.state = "pending"
             machine.starting = _RETURN_STEPS
