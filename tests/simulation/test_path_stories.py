@@ -98,3 +98,22 @@ def test_a_disk_move_does_not_pause_a_service_that_has_just_left_the_disk():
     story.up(allowed=("shop_new",))
 
     assert len(story.list_hosts("shop_db")) == 1
+
+
+def test_a_renamed_service_does_not_swap_its_volume_for_an_anonymous_volume():
+    story = Story()
+
+    refusal = story.fail(db={"name": "db2", "mounts": ("/data",), "replicas": 2})
+
+    assert "'allowDataLoss[0]' shop_data" in refusal
+
+
+def test_an_unpinned_service_returns_to_its_bind_mount_after_a_failed_copy():
+    db = Service("db", ("/srv/pg:/data",), constraint="node.role == worker")
+    story = Story(db)
+    story.up(db={"constraint": ""}, allowed=("/srv/pg",))
+    story.volumes.failing_copies = 9
+
+    with story.keeping():
+        assert "is not copied" in story.fail(db=_NEW, allowed=())
+        story.up(db={"mounts": db.mounts})

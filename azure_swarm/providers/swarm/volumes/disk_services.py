@@ -91,6 +91,7 @@ async def stop(
     def pause(spec: dict[str, Any]) -> None:
         if is_meant(spec):
             spec.update(anonymous_volumes.mount_by_name(spec, kept))
+            _pin_to_data(facts, spec)
             disk.pause(spec)
 
     for service in services:
@@ -101,6 +102,7 @@ async def stop(
     if not services:
         return
     await check_stop(client, services, context.warn, kept)
+    facts = await copies.read_swarm(client)
     for volume in kept:
         await HostDisk(client, volume.host).retain(volume.container, volume.name)
     context.progress(f"waiting for {name(services)} to stop")
@@ -120,6 +122,17 @@ async def stop(
         if not left:
             return
         await waiter.pause(f"{len(left)} that run")
+
+
+def _pin_to_data(facts: copies.Facts, spec: dict[str, Any]) -> None:
+    """Pin a task to the host with its data, because swarm forgets where a paused service ran."""
+    service = facts.find_service(spec["Name"])
+    if service is None or disk.follows(spec) or not Service(spec).is_single:
+        return
+    hosts = facts.list_running(service)
+    may_move = len(copies.list_suitable(spec, facts.nodes)) > 1
+    if may_move and len(hosts) == 1 and homes.list_data(spec, homes.Kind.HOST):
+        constraints.pin(spec, hosts[0])
 
 
 async def check_stop(

@@ -297,7 +297,8 @@ def _list_changes(
     sources = _list_sources(wanted)
     for spec in _list_successors(client, facts.services, live):
         for change in mounts.list_changes(live, spec):
-            if change.new.data and change.old.data not in sources:
+            has_storage = change.new.data or change.new.mount.get("Type") == "volume"
+            if has_storage and change.old.data not in sources:
                 yield change
 
 
