@@ -216,6 +216,8 @@ class Run:
         elif operation == "update" and new["custom"]:
             instance = await self.open_provider(new["provider"])
             new |= await instance.update(old, new) | {"modified": format_time()}
+            if new.get("initErrors"):
+                new["inputs"] = old["inputs"]
         elif new["custom"]:
             if old and diff.delete_before_replace:
                 await self._delete_for_replacement(old)
