@@ -4,21 +4,21 @@ If a path gets a new, empty volume on the data disk, its files are copied there.
 change of a path that has files is refused, unless `allowDataLoss` lists the old source.
 """
 
-import asyncio
-import contextlib
 import dataclasses
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject, Service, disk, homes, mounts, names
-from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from azure_swarm.engine_api import ApiObject, Service, homes, mounts, names
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-from azure_swarm.providers.swarm.volumes import anonymous_volumes, copies, data_loss
-from azure_swarm.providers.swarm.volumes.host_disk import Content, HostDisk
+from azure_swarm.providers.swarm.volumes import (
+    anonymous_volumes,
+    copies,
+    data_loss,
+    mount_contents,
+)
+from azure_swarm.providers.swarm.volumes.host_disk import Content
 
 Wanted = Mapping[str, ApiObject]
 """The wanted ServiceSpecs by name, or their `mounts.extract`."""
-# Storage that cannot be inspected is assumed to have files.
-_UNKNOWN = Content(fingerprint="unknown")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,7 +49,7 @@ class Transfer:
     @property
     def has_files(self) -> bool:
         """True unless the old location is known to be empty."""
-        return bool(_drop_empty(self.sources))
+        return any(content.fingerprint for content in self.sources.values())
 
     @property
     def is_copied(self) -> bool:
@@ -165,16 +165,14 @@ def _find_obstacle(
             "Files are copied only to the data disk. For that, use a named volume without "
             f"driver_opts, and {data_loss.RUN_ON_DISK}"
         )
-    if (
-        transfer.host in facts.answering | facts.silent
-        and _UNKNOWN in transfer.sources.values()
-    ):
-        return "The files can be copied only while their host is reachable"
-    if transfer.host == transfer.old.data:
+    if transfer.host == mount_contents.ELSEWHERE:
         return (
             "'up' cannot copy this kind of volume. Save the files with 'azure-swarm cp', "
             "accept this change, and copy them back"
         )
+    is_unknown = mount_contents.UNKNOWN in transfer.sources.values()
+    if is_unknown and transfer.host != data_loss.DISK:
+        return "The files can be copied only while their host is reachable"
     if len(transfer.sources) > 1:
         return f"There are separate files on {' and on '.join(transfer.sources)}"
 
@@ -261,8 +259,8 @@ async def _observe(
             old,
             new,
             changes,
-            await _find_sources(client, facts, old, users),
-            await _find_targets(client, facts, new),
+            await mount_contents.find_sources(client, facts, old, users),
+            await mount_contents.find_targets(client, facts, new),
             [volume for volume in anonymous if volume.name == old.data],
         )
         # A finished job keeps its old spec after the copy, since any update would rerun it.
@@ -321,78 +319,3 @@ def _list_successors(
 
 def _list_sources(wanted: Wanted) -> set[str]:
     return {home.data for spec in wanted.values() for home in homes.list_homes(spec)}
-
-
-async def _find_sources(
-    client: SwarmClient,
-    facts: copies.Facts,
-    location: mounts.Location,
-    users: Sequence[ApiObject],
-) -> dict[str, Content]:
-    """Find the files that services use at a location, by host or `data_loss.DISK`."""
-    if location.kind is homes.Kind.DISK:
-        return {data_loss.DISK: await _probe_disk(client, facts, location) or _UNKNOWN}
-    is_plain = disk.is_plain(location.mount)
-    if not is_plain and not homes.find_folder(location.mount):
-        return {location.data: _UNKNOWN}
-
-    found = await _probe(client, facts, location.data, location.subpath)
-    hosts = [host for service in users for host in facts.list_used(service)]
-    used = {host: found.get(host, _UNKNOWN) for host in sorted(hosts)}
-    if _drop_empty(used) or any(map(facts.list_running, users)):
-        return _drop_empty(used) or used
-    # Swarm forgets where a stopped service ran.
-    unreachable = sorted((facts.answering | facts.silent) - found.keys())
-    if holders := _drop_empty(found) or dict.fromkeys(unreachable, _UNKNOWN):
-        return holders
-    if is_plain and facts.list_paused(location.data):
-        # An interrupted `up` may have moved the volume to the data disk.
-        return {data_loss.DISK: await _probe_disk(client, facts, location) or _UNKNOWN}
-    return {}
-
-
-async def _find_targets(
-    client: SwarmClient,
-    facts: copies.Facts,
-    location: mounts.Location,
-) -> dict[str, Content]:
-    """Find the files that a volume on the data disk has, or would receive from a host."""
-    if location.kind is not homes.Kind.DISK:
-        return {}
-    found = await _probe(client, facts, location.data, location.subpath)
-    # If no host has mounted the disk yet, the check is repeated before the copy.
-    found[data_loss.DISK] = await _probe_disk(client, facts, location) or Content()
-    return _drop_empty(found)
-
-
-def _drop_empty(contents: Mapping[str, Content]) -> dict[str, Content]:
-    return {place: found for place, found in contents.items() if found.fingerprint}
-
-
-async def _probe_disk(
-    client: SwarmClient,
-    facts: copies.Facts,
-    location: mounts.Location,
-) -> Content | None:
-    """Inspect a volume on the data disk. Return None if no reachable host has mounted it."""
-    root = f"{disk.FOLDER}/{location.data}"
-    found = await _probe(client, facts, root, location.subpath)
-    return next(iter(found.values()), None)
-
-
-async def _probe(
-    client: SwarmClient,
-    facts: copies.Facts,
-    root: str,
-    subpath: str,
-) -> dict[str, Content]:
-    """Run `HostDisk.probe` on all reachable hosts, and return the results by host."""
-    found = {}
-
-    async def ask(host: str) -> None:
-        with contextlib.suppress(HostUnreachable):
-            if content := await HostDisk(client, host).probe(root, subpath):
-                found[host] = content
-
-    await asyncio.gather(*map(ask, sorted(facts.answering)))
-    return dict(sorted(found.items()))
