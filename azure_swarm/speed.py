@@ -3,12 +3,10 @@
 import atexit
 import gc
 import importlib
-import importlib.machinery
 import importlib.metadata
 import importlib.util
 import os
 import re
-import sys
 import types
 from typing import Any
 
@@ -68,9 +66,14 @@ def _load_on_demand(service: str) -> None:
     resource's class still does that, so the service offers what it always does.
     """
     sdk = importlib.import_module(_SDK)
-    spec = importlib.machinery.PathFinder.find_spec(f"{_SDK}.{service}", sdk.__path__)
+    # The program may have imported the SDK's lazy module already, so keep that object.
+    package: types.ModuleType = vars(sdk)[service]
+    if type(package) is types.ModuleType:
+        # The service is fully loaded.
+        return
+    spec = package.__spec__
     assert spec is not None
-    package = importlib.util.module_from_spec(spec)
+    package.__class__ = types.ModuleType
 
     def find(name: str) -> Any:
         if name == "outputs":
@@ -87,5 +90,3 @@ def _load_on_demand(service: str) -> None:
         return getattr(package, name)
 
     vars(package)["__getattr__"] = find
-    sys.modules[spec.name] = package
-    setattr(sdk, service, package)

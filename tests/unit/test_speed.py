@@ -61,6 +61,20 @@ print(callable(compute.get_disk), network.PublicIPAddress is address)
     ]
 
 
+def test_modules_that_the_program_has_imported_before_still_work():
+    imports = """
+from pulumi_azure_native import resources
+from pulumi_azure_native.authorization import RoleAssignment
+"""
+    script = """
+from pulumi_azure_native import authorization
+
+print(resources.ResourceGroup.__name__, authorization.RoleAssignment is RoleAssignment)
+"""
+
+    assert _run(script, start=imports + _START) == ["ResourceGroup True"]
+
+
 def test_the_package_for_other_languages_is_tuned_before_its_imports(tmp_path):
     script = """
 import gc
