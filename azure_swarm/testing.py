@@ -161,11 +161,16 @@ def deploy_stack(
     folder: pathlib.Path,
     stack: str,
     changes: Mapping[str, Any] | None = None,
+    *,
+    answers: Mapping[str, Mapping[str, Any]] | None = None,
 ) -> Deployment:
-    """Run the program in a folder with the settings of Pulumi.<stack>.yaml, and changes."""
+    """Run the program in a folder with the settings of Pulumi.<stack>.yaml, and changes.
+
+    `answers` is as in `deploy`.
+    """
     sections = pulumi_files.read(folder / f"Pulumi.{stack}.yaml") or {}
     settings = make_config(sections.get("config") or {}, changes)
-    return deploy(folder, stack=stack, settings=settings)
+    return deploy(folder, stack=stack, settings=settings, answers=answers)
 
 
 def make_config(

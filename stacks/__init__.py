@@ -1,24 +1,62 @@
 """The Pulumi program: its settings, its outputs, and the platform that it deploys."""
 
+from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
+    import pulumi
+
     from azure_swarm.components import cluster
+    from azure_swarm.components.swarm import secret_values
+    from azure_swarm.stacks.settings import Settings
+
+# The attribute of Pulumi's root resource that stores the result of `prepare`.
+_SETTINGS = "_azure_swarm_settings"
 
 
-def main() -> "cluster.Cluster":
+def prepare() -> "Settings":
+    """Validate and return the stack's settings, before the program declares any resource.
+
+    The stack's tags and destroy protection apply to all resources that are declared after
+    this call. Only a program that declares resources before `main` needs to call it.
+    """
+    import pulumi
+
+    from azure_swarm import failures, speed
+
+    root = vars(pulumi.runtime.get_root_resource())
+    if _SETTINGS not in root:
+        # Call this first, because it also speeds up the imports below.
+        speed.tune()
+
+        from azure_swarm.stacks import platform, settings
+
+        failures.print_alone()
+        failures.prevent_deletes()
+        root[_SETTINGS] = settings.load()
+        platform.watch_resources(root[_SETTINGS])
+    loaded: Settings = root[_SETTINGS]
+    return loaded
+
+
+def main(
+    *,
+    variables: "secret_values.Variables | None" = None,
+    secrets: "Mapping[str, pulumi.Input[str]] | None" = None,
+) -> "cluster.Cluster":
     """Declare the environment that the settings of the selected stack describe.
+
+    `variables` and `secrets` are added to the settings of the same names, and override entries
+    with the same key. Their values may be outputs of resources that the program has declared
+    after `prepare`.
 
     The environment's tags and destroy protection also apply to resources that the program
     declares after this call.
     """
-    from azure_swarm import failures, speed
+    settings = prepare()
 
-    # Call this first, because it also speeds up the imports below.
-    speed.tune()
+    from azure_swarm.stacks import platform, values
 
-    from azure_swarm.stacks import platform, settings
-
-    failures.print_alone()
-    failures.prevent_deletes()
-    return platform.deploy(settings.load())
+    given = values.ProgramValues(variables or {}, secrets or {})
+    values.stop_if_requested(given)
+    return platform.deploy(settings, given)

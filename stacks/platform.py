@@ -2,18 +2,42 @@
 
 import pulumi
 
-from azure_swarm import transformations
-from azure_swarm.components import cluster, cluster_settings, options, validators
+from azure_swarm import arm, transformations
+from azure_swarm.components import (
+    cluster,
+    cluster_settings,
+    inputs,
+    options,
+    validators,
+)
 from azure_swarm.components.azure import lock
-from azure_swarm.stacks import extras, outputs
+from azure_swarm.stacks import extras, outputs, values
 from azure_swarm.stacks.settings import MONITORING, Settings
 
+# The attribute of Pulumi's root resource that stores the result of `watch_resources`.
+_DECLARED = "_azure_swarm_declared"
 
-def deploy(settings: Settings) -> cluster.Cluster:
+
+def watch_resources(settings: Settings) -> list[pulumi.Resource]:
+    """Tag the resources that are declared from now on, and collect them in the returned list.
+
+    A second call returns the same list.
+    """
+    root = vars(pulumi.runtime.get_root_resource())
+    if _DECLARED not in root:
+        transformations.drop_version_aliases()
+        root[_DECLARED] = transformations.collect_resources()
+        transformations.add_tags(settings.stack.tags)
+    declared: list[pulumi.Resource] = root[_DECLARED]
+    return declared
+
+
+def deploy(
+    settings: Settings,
+    given: values.ProgramValues | None = None,
+) -> cluster.Cluster:
     """Declare an environment: network, hosts, swarm, registry, applications."""
-    transformations.drop_version_aliases()
-    declared = transformations.collect_resources()
-    transformations.add_tags(settings.stack.tags)
+    declared = watch_resources(settings)
 
     for warning in settings.list_warnings():
         pulumi.warn(warning)
@@ -23,14 +47,40 @@ def deploy(settings: Settings) -> cluster.Cluster:
             f"operatorNetworks lets nobody in. To allow your own address, run: {command}"
         )
 
+    args = make_arguments(settings)
+    if given is not None:
+        inputs.check("stacks.main()", cluster.ClusterInputs, vars(given))
+        given.add_to(args)
+        # Pulumi waits for every output, including one that nothing uses.
+        _: pulumi.Output[None]
+        _ = pulumi.Output.from_input(_warn_of_unwatched(given, declared))
+
     # The cluster needs no name prefix, because it is the only cluster in this stack.
-    deployed = cluster.Cluster("", make_arguments(settings))
+    deployed = cluster.Cluster("", args)
     extras.create_extras(settings, deployed)
     everything: pulumi.Output[list[pulumi.Resource]]
     everything = pulumi.Output.from_input(_wait_for_all(declared))
     lock.StackLock("stack-lock", everything, protect=settings.cluster["protect"])
     deployed.export(built_everywhere=[MONITORING])
     return deployed
+
+
+async def _warn_of_unwatched(
+    given: values.ProgramValues,
+    declared: list[pulumi.Resource],
+) -> None:
+    """Warn of Azure resources that provide values, but were declared before `stacks.prepare`."""
+    sources = await pulumi.Output.all(*given.list_outputs().values()).resources()
+    names = [
+        resource.pulumi_resource_name
+        for resource in sources.difference(declared)
+        if resource.pulumi_resource_type.startswith(arm.AZURE)
+    ]
+    for name in sorted(names):
+        pulumi.warn(
+            f"Resource '{name}' is missing the stack's tags and protection. "
+            "Call stacks.prepare() before you declare it."
+        )
 
 
 async def _wait_for_all(declared: list[pulumi.Resource]) -> list[pulumi.Resource]:

@@ -74,6 +74,7 @@ def test_mypy_accepts_the_programs_and_every_short_name_but_no_misspelt_one(tmp_
     write_program(_ROOT, _PAGE, tmp_path / "programs")
     for program in _EXAMPLES:
         shutil.copy(program, tmp_path / f"{program.parent.name}.py")
+    shutil.copy(_ROOT / "examples/managed-database/database.py", tmp_path)
     description = (_ROOT / "docs/package.md").read_text()
     (tmp_path / "description.py").write_text(re.split("```(?:python)?", description)[1])
     names = ", ".join(azure_swarm.__all__)

@@ -1,0 +1,15 @@
+name: managed-database
+description: One compose file, with Azure Database for PostgreSQL in prod and a container in dev.
+runtime:
+  name: python
+  options:
+    toolchain: pip
+    virtualenv: .venv
+config:
+  applications: {type: array, items: {type: string}, default: ["notes=compose.yaml"]}
+  defaultsVersion: {type: integer, default: 2}
+  location: {type: string, default: swedencentral}
+  managedDatabase:
+    type: boolean
+    default: false
+    description: Whether the program creates an Azure Database for PostgreSQL server.
