@@ -82,7 +82,14 @@ if __name__ == "__main__":
     if sys.argv[1] == "help":
         print("\n".join(list_help()))
     else:
-        from azure_swarm.cli import main
+        from azure_swarm import operate
+        from azure_swarm.cli import launcher, main
+        from azure_swarm.operate import terminal
 
+        arguments = make_arguments(sys.argv[1], os.environ)
+        try:
+            launcher.refuse_unsupported_sandbox(arguments)
+        except operate.ToolError as error:
+            sys.exit(terminal.report(error, as_json="--json" in arguments))
         caller = main.Caller(hints.MAKE, folder=tools.find_project())
-        sys.exit(main.main(make_arguments(sys.argv[1], os.environ), caller))
+        sys.exit(main.main(arguments, caller))

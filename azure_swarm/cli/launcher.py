@@ -4,6 +4,7 @@ Two processes may run before the help appears, so each imports only the modules 
 needs.
 """
 
+import itertools
 import locale
 import os
 import pathlib
@@ -24,6 +25,7 @@ def main(program: str = hints.SCRIPT) -> int:
     called_as = os.environ.pop(_CALLED_AS, "")
     try:
         if not called_as:
+            refuse_unsupported_sandbox(arguments)
             _hand_over(program, arguments)
     except (operate.ToolError, OSError) as error:
         return terminal.report(error, as_json="--json" in arguments)
@@ -33,6 +35,39 @@ def main(program: str = hints.SCRIPT) -> int:
     from azure_swarm.cli import main
 
     return main.main(arguments, main.Caller(called_as or program))
+
+
+def refuse_unsupported_sandbox(arguments: Sequence[str]) -> None:
+    """Raise a `ToolError` if a command needs the sandbox, and this machine cannot run it."""
+    # Linux skips the imports, which would slow down every command.
+    if os.uname().sysname == "Linux":
+        return
+    from azure_swarm import setup
+
+    if not setup.is_sandbox_supported() and _needs_sandbox(arguments):
+        raise operate.ToolError(setup.NO_SANDBOX)
+
+
+def _needs_sandbox(arguments: Sequence[str]) -> bool:
+    """Return whether a command line works on the sandbox.
+
+    The arguments are not parsed, because the pinned version may accept other options.
+    """
+    from azure_swarm.cli import commands
+
+    name, *words = arguments or [""]
+    if "--" in words:
+        words = words[: words.index("--")]
+    if name not in commands.list_names() or not _QUICK.isdisjoint([name, *words[:1]]):
+        return False
+    if name in ("sandbox", "sweep"):
+        return True
+    is_on_azure = "--cloud=azure" in words or (
+        "--cloud",
+        "azure",
+    ) in itertools.pairwise(words)
+    _, command = commands.describe(name)
+    return command.scope is commands.Scope.STACK and not is_on_azure
 
 
 def _hand_over(program: str, arguments: Sequence[str]) -> None:

@@ -29,6 +29,21 @@ SCRIPTS = {
 _SECONDS = 8
 _ENDINGS = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP}
 _VIRTUALENV = re.compile(r"""^[^#\n]*\bvirtualenv"?: *["']?([^"'#,}\n]+)""", re.M)
+NO_SANDBOX = (
+    "The sandbox needs Linux, and this machine runs macOS. Run azure-swarm inside a "
+    "Debian VM, such as one from Lima (not tested yet), or work on Azure with "
+    "--cloud azure (for make, CLOUD=azure)."
+)
+
+
+def is_sandbox_supported() -> bool:
+    """Return whether this operating system can run the sandbox.
+
+    The sandbox reads routes from /proc and binds loopback addresses that macOS does not
+    have. A sandbox that only records resources starts no hosts, so it is always allowed.
+    """
+    is_mac = os.uname().sysname == "Darwin"
+    return not is_mac or os.environ.get("SANDBOX_RECORD_ONLY") == "1"
 
 
 def provide(parts: Sequence[str], scripts: Mapping[str, pathlib.Path] = SCRIPTS) -> int:
@@ -36,6 +51,10 @@ def provide(parts: Sequence[str], scripts: Mapping[str, pathlib.Path] = SCRIPTS)
 
     If one fails, or on Ctrl-C, all of them end.
     """
+    if "images" in parts and not is_sandbox_supported():
+        print(f"azure-swarm: {NO_SANDBOX}", file=sys.stderr)
+        return 1
+
     # The queue gets the names of parts that have ended, and the signals that end this
     # process. So no signal takes effect before a part that has just started is known.
     news: queue.SimpleQueue[Any] = queue.SimpleQueue()

@@ -91,6 +91,13 @@ def build(folder, docker, **variables):
     )
 
 
+def test_docker_desktop_is_refused_with_advice(tmp_path):
+    done = build(tmp_path, "[ $1 = image ] && exit 1; echo 'Docker Desktop []'")
+
+    assert done.returncode == 1
+    assert "Install Docker Engine inside this Linux distribution." in done.stderr
+
+
 def test_an_engine_with_remapped_users_is_refused(tmp_path):
     done = build(
         tmp_path,

@@ -1,5 +1,5 @@
 """The commands for Azure on a Mac: with the programs that macOS has, and without what
-only Linux's Python can do.
+only Linux's Python can do. The commands for the sandbox stop at once.
 
 Pulumi, Azure's CLI, Docker and ssh are stand-ins. The environment is one that a release
 has deployed; no host answers.
@@ -16,6 +16,7 @@ import pytest
 
 from tests import variations
 from tests.unit.setup import test_make
+from tests.unit.stacks import team
 from tests.upgrade import releases
 
 # No flock, setsid, sha256sum, shuf or timeout.
@@ -48,6 +49,7 @@ for module, names in (
         vars(module).pop(name, None)
 # As os.py defines it without sched_getaffinity.
 os.process_cpu_count = os.cpu_count
+os.uname = lambda real=os.uname(): os.uname_result(("Darwin", *real[1:]))
 """
 STANDINS = {
     "uname": '[ "${1:-}" = -m ] && echo arm64 || echo Darwin',
@@ -85,14 +87,20 @@ class Mac:
 
     def make(self, *words):
         """Run make in this checkout."""
+        return self._start(test_make.ROOT, "make", "CLOUD=azure", *words)
+
+    def run(self, folder, *words):
+        """Run a command of azure-swarm in a folder."""
+        return self._start(folder, sys.executable, "-m", "azure_swarm", *words)
+
+    def _start(self, folder, *command):
         variables = {
             "PATH": str(self.folder),
             "HOME": str(self.folder),
-            "PYTHONPATH": str(self.folder),
+            "PYTHONPATH": f"{self.folder}:{test_make.ROOT}",
         }
-        command = ["make", "CLOUD=azure", *words]
         return subprocess.run(
-            command, cwd=test_make.ROOT, env=variables, capture_output=True, text=True
+            command, cwd=folder, env=variables, capture_output=True, text=True
         )
 
 
@@ -134,3 +142,65 @@ def test_a_command_that_asks_the_hosts_says_that_none_answers(words, mac):
 
     # The address of the jump host.
     assert "127.92.66.5" in done.stdout + done.stderr
+
+
+def test_make_stops_before_it_sets_up_the_sandbox(mac):
+    done = mac.make("setup", "CLOUD=sandbox")
+
+    assert done.returncode != 0
+    assert done.stderr.splitlines()[0] == (
+        "azure-swarm: The sandbox needs Linux, and this machine runs macOS. Run "
+        "azure-swarm inside a Debian VM, such as one from Lima (not tested yet), or "
+        "work on Azure with --cloud azure (for make, CLOUD=azure)."
+    )
+
+
+def test_a_target_that_only_reads_the_sandbox_stops_too(mac):
+    assert "The sandbox needs Linux" in mac.make("status", "CLOUD=sandbox").stderr
+
+
+@pytest.fixture
+def project(tmp_path):
+    """A project whose pinned packages are not installed yet."""
+    folder = team.create_project(tmp_path)
+    (folder / "requirements.txt").write_text("azure-swarm @ file:///missing.whl\n")
+    (folder / "Pulumi.yaml").write_text(
+        "name: notes\nruntime: {name: python, options: {virtualenv: .venv}}\n"
+    )
+    return folder
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "up",
+        "status --cloud=sandbox",
+        "sandbox pulumi up",
+        "sweep",
+        "exec web -- echo --cloud azure",
+    ],
+)
+def test_a_command_for_the_sandbox_stops_before_it_installs_anything(
+    line, mac, project
+):
+    done = mac.run(project, *line.split())
+
+    assert done.returncode == 1
+    assert done.stderr.startswith("azure-swarm: The sandbox needs Linux")
+    assert not (project / ".venv").exists()
+
+
+@pytest.mark.parametrize("line", ["up --help", "role 123", "status --cloud azure"])
+def test_other_commands_are_not_refused(line, mac):
+    done = mac.run(test_make.ROOT, *line.split())
+
+    assert "The sandbox needs Linux" not in done.stderr
+
+
+def test_init_writes_a_project(mac, tmp_path):
+    (tmp_path / "compose.yaml").write_text("services: {web: {image: 'nginx:1.27'}}")
+    options = ["--location=swedencentral", "--name=notes"]
+
+    done = mac.run(tmp_path, "init", *options, "--pin=git+https://example.org/a.git@1")
+
+    assert done.returncode == 0, done.stderr
