@@ -31,6 +31,15 @@ class ProgramValues:
             if not isinstance(value, pulumi.Output)
         }
 
+    @property
+    def plain_secrets(self) -> dict[str, str]:
+        """The secrets that are not outputs."""
+        return {
+            name: value
+            for name, value in self.secrets.items()
+            if isinstance(value, str)
+        }
+
     def list_outputs(self) -> dict[str, pulumi.Output[Any]]:
         """List the values that are outputs, by a key such as `variables.DB_HOST`."""
         return {
