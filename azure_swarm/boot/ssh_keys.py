@@ -4,6 +4,7 @@
 """
 
 import base64
+import itertools
 import re
 import shlex
 from collections.abc import Iterable, Mapping, Sequence
@@ -25,6 +26,8 @@ _FIELDS = {
     "sk-ssh-ed25519@openssh.com": 3,
     "sk-ecdsa-sha2-nistp256@openssh.com": 4,
 }
+# The data of every key starts with a length, whose zero bytes are encoded as AAAA.
+_KEY_START = re.compile(rf"(?<!\S)({'|'.join(map(re.escape, _FIELDS))})\s+AAAA")
 _LENGTH_BYTES = 4
 _PROGRAM = "azure-swarm-ssh-keys"
 _ON_JUMP_HOST = f"/usr/local/sbin/{_PROGRAM}.sh"
@@ -39,7 +42,20 @@ _JUMP_COMMAND = (
 def list_lines(pasted: str | Sequence[str]) -> list[str]:
     """List the keys in a text, as GitHub serves them, or in several texts."""
     text = pasted if isinstance(pasted, str) else "\n".join(pasted)
-    return [line.strip() for line in text.splitlines() if line.strip()]
+    lines = [line.strip() for line in text.splitlines() if line.strip()]
+    return [key for line in lines for key in _split_folded(line)]
+
+
+def _split_folded(line: str) -> list[str]:
+    """Split a line with several keys, as YAML makes of lines that are not in a list."""
+    if not is_public_key(line):
+        return [line]
+    # A key after # is commented out.
+    active, _, _ = line.partition(" #")
+    starts = [match.start() for match in _KEY_START.finditer(active)]
+    return [
+        line[start:end].strip() for start, end in itertools.pairwise([*starts, None])
+    ]
 
 
 def strip_comment(key: str) -> str:

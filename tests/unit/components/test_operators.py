@@ -39,8 +39,12 @@ def deploy(operators):
 
 @pytest.mark.parametrize(
     "pasted",
-    [[f"{KEY} Zoë's laptop\n", OTHER], f"{KEY}\r\n\r\n  {OTHER}\r\n"],
-    ids=["a list", "lines"],
+    [
+        [f"{KEY} Zoë's laptop\n", OTHER],
+        f"{KEY}\r\n\r\n  {OTHER}\r\n",
+        f"{KEY} first laptop {OTHER} second laptop",
+    ],
+    ids=["a list", "lines", "lines that YAML has folded"],
 )
 def test_keys_are_taken_as_people_paste_them(pasted):
     assert make_options({"alice": pasted}).operator_keys == {"alice": [KEY, OTHER]}
@@ -65,6 +69,11 @@ def test_keys_are_taken_as_people_paste_them(pasted):
 def test_anything_but_whole_public_keys_is_refused(pasted):
     with pytest.raises(inputs.InputError, match=r"\['alice'\] must be a whole public"):
         make_options({"alice": pasted})
+
+
+@pytest.mark.parametrize("comment", [f"# replaces {OTHER}", "not ssh-rsa any more"])
+def test_a_comment_adds_no_key(comment):
+    assert make_options({"alice": f"{KEY} {comment}"}).operator_keys == {"alice": [KEY]}
 
 
 def test_a_private_key_is_refused_and_not_shown():
