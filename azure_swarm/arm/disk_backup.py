@@ -47,7 +47,7 @@ class Schedule:
 
 def read_schedule(cron: str) -> Schedule:
     """Return the schedule of a cron expression. Raise a `ValueError` if Azure has none."""
-    match = _CRON.fullmatch(cron)
+    match = _CRON.fullmatch(" ".join(cron.split()))
     if match is None:
         raise ValueError(
             "daily, such as '0 3 * * *', or every 1, 2, 4, 6, 8 or 12 hours, "

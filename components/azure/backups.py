@@ -44,8 +44,8 @@ def _policy(backups: Mapping[str, Any]) -> str | None:
         schedule = disk_backup.read_schedule(str(backups.get("schedule")))
     except ValueError as error:
         return f"a map whose schedule is {error}"
-    days = backups.get("keepDays", _KEEP_DAYS)
-    if type(days) is not int or not 1 <= days <= schedule.most_days:
+    days = str(backups.get("keepDays", _KEEP_DAYS))
+    if not re.fullmatch("[0-9]{1,9}", days) or not 1 <= int(days) <= schedule.most_days:
         return (
             f"a map whose keepDays is a whole number from 1 to {schedule.most_days}, "
             "the most that Azure keeps with this schedule"

@@ -57,6 +57,7 @@ def test_a_cron_expression_becomes_an_interval(cron, interval, late_hours):
         ("backups", {**_NIGHTLY, "keep": 3}, "a map with the keys schedule and keepD"),
         ("backups", {**_NIGHTLY, "keepDays": True}, "a whole number from 1 to 360,"),
         ("backups", {"schedule": "0 * * * *", "keepDays": 18}, "from 1 to 17,"),
+        ("backups", {**_NIGHTLY, "keepDays": "two"}, "a whole number from 1 to 360,"),
         ("backups", "0 3 * * *", "a map; got '0 3 * * *'"),
         ("notify", "hooks.example.org/a@b.c", "'team@example.org'; got a hidden value"),
         ("notify", "a@example.org,b@example.org", "or one e-mail address"),
@@ -90,6 +91,15 @@ def test_an_encrypted_notify_has_a_valid_sample():
     loaded = environments.load_settings("dev", notify=config["azure-swarm:notify"])
 
     assert loaded.backups.has_webhook
+
+
+def test_quoted_days_and_extra_whitespace_are_accepted():
+    typed = {"schedule": " 0  3 * * *", "keepDays": "21"}
+
+    options = environments.load_settings("dev", backups=typed).backups
+
+    assert options.keep_days == 21
+    assert disk_backup.read_schedule(options.backups["schedule"]).hour == 3
 
 
 def test_the_schedule_is_for_the_disk_and_comes_after_the_services(watched):
