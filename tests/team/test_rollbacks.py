@@ -77,6 +77,32 @@ def test_a_rollback_restores_all_but_secrets_and_plain_pulumi_keeps_it(request, 
     assert notes.list_numbers(bob) == [2, "1 runs"]
 
 
+def test_a_rollback_after_a_changed_variable_keeps_the_image(fast_lab):
+    ada = fast_lab.start({"web": {**WEB, "environment": {"MODE": "${MODE}"}}})
+    ada.must("pulumi config set --path variables.MODE good")
+    notes.release(ada, "v1", "v2")
+    ada.must("pulumi config set --path variables.MODE bad")
+    ada.must("up --yes")
+
+    ada.must("rollback --yes")
+
+    assert fast_lab.running() == {"web": "v2"}
+    assert notes.read_web(fast_lab).environment == ["MODE=good"]
+
+
+def test_a_rollback_after_a_changed_secret_variable_keeps_the_image(fast_lab):
+    ada = fast_lab.start({"web": {**WEB, "environment": {"MODE": "${MODE}"}}})
+    ada.must("pulumi config set --secret --path variables.MODE good")
+    notes.release(ada, "v1", "v2")
+    ada.must("pulumi config set --secret --path variables.MODE bad")
+    ada.must("up --yes")
+
+    result = ada.run("rollback --yes")
+
+    assert fast_lab.running() == {"web": "v2"}
+    assert "not rolled back: variable MODE" in result.text
+
+
 def test_a_config_with_a_password_is_left_alone(fast_lab):
     configs = {"site": {"content": "password=${PASSWORD}"}}
     ada = fast_lab.start({"web": {**WEB, "configs": ["site"]}}, configs=configs)
