@@ -12,6 +12,8 @@ backends     resolves services and middlewares, down to the swarm's services
 protection   finds the routers that would be less protected than in Traefik
 routes       leads, and adds the routes that every cluster needs
 branches     turns finished routes into those of a branch, which run beside them
+
+`socket_proxies` recognizes the proxies of files that cannot work on several hosts.
 """
 
 from azure_swarm.sites.own_proxies import warn_of_missing_proxy

@@ -13,6 +13,7 @@ from azure_swarm.arm import sizes
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
 from azure_swarm.engine_api import ApiObject, Service, automation, constraints
+from azure_swarm.sites import socket_proxies
 
 _CPUS = "NanoCPUs"
 _MEMORY = "MemoryBytes"
@@ -84,9 +85,10 @@ def list_warnings(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
 ) -> list[str]:
-    """List warnings about services that match no host, or whose start-first updates would hang."""
-    warnings: list[str] = []
-    for service in plan_services(models, hosts):
+    """List warnings about services that match no host, hang in updates, or see only one host."""
+    services = plan_services(models, hosts)
+    warnings = _check_proxies(models, services)
+    for service in services:
         suitable = service.suitable
         if service.is_on_every_node and not suitable:
             warnings.append(
@@ -124,6 +126,25 @@ def find_offer(host: plans.HostPlan) -> dict[str, float]:
     """
     capacity = sizes.find_capacity(host.size)
     return {_CPUS: capacity.cpus * _NANO, _MEMORY: capacity.memory} if capacity else {}
+
+
+def _check_proxies(
+    models: Mapping[str, compose.StackSpec],
+    services: Sequence[PlannedService],
+) -> list[str]:
+    """List warnings about proxies that see one host, if tasks may run on several hosts."""
+    replicated = [service for service in services if not service.is_on_every_node]
+    if len({host.name for service in replicated for host in service.suitable}) < 2:
+        return []
+    return [
+        f"ComposeStack '{stack}': service '{key}' is a proxy that asks Docker for "
+        "containers, so it finds only those on its own host, and requests for the others "
+        "fail. Turn on the setting sites, which routes to all hosts by Traefik's labels "
+        "(azure-swarm's docs/sites.md), or let the proxy address services by name."
+        for stack, model in models.items()
+        for key, spec in model.services.items()
+        if socket_proxies.sees_one_host(model, spec)
+    ]
 
 
 def _check_service(
