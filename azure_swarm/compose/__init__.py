@@ -13,11 +13,13 @@ reads it. A file passes through the modules in this order:
     sections         resolves paths and external objects
     merging          merges several files, `include` and `extends`
     normalization    applies profiles, and finishes the `model.Project`
+    overrides        warns of mounts for data that a later file's tag removes
 `attach_local_files`
     data_folders     turns folders for data into volumes; `local_folders` looks into them
     dockerignore     names the private files that a build would get
     local_files      turns mounts of local files into configs
 `convert`, which `conversion` leads
+    aliases          finds the container names and links that do not resolve
     labels           makes scheduled jobs, and checks ranges of replicas
     engine_rules     refuses what a swarm would refuse
     service_specs    makes the spec of each service, with `container_specs`

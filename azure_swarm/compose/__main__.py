@@ -81,8 +81,7 @@ def _make_parser(program: str) -> argparse.ArgumentParser:
         commands,
         "check",
         _check,
-        "print refusals, or else warnings about keys without effect; "
-        "status 1 on a refusal",
+        "print refusals, or else warnings and harmless notes; status 1 on a refusal",
     )
 
     diff = _add_command(
@@ -167,7 +166,7 @@ def _add_command(
     command.add_argument(
         "--strict",
         action="store_true",
-        help="refuse keys without effect",
+        help="treat warnings and notes as errors",
     )
     command.add_argument(
         "--allow-outside",
@@ -342,8 +341,8 @@ def _convert(options: argparse.Namespace) -> int:
     except errors.ComposeError as error:
         print(error, file=sys.stderr)
         return _REFUSED
-    for notice in (*spec.warnings, *spec.list_too_new(options.engine)):
-        print(notice, file=sys.stderr)
+    for line in _format_notices([*spec.warnings, *spec.list_too_new(options.engine)]):
+        print(line, file=sys.stderr)
 
     for secret in spec.secrets.values():
         del secret["Data"]
@@ -380,9 +379,15 @@ def _check(options: argparse.Namespace) -> int:
     if options.json:
         _print_json({"refused": refused, "warnings": warnings})
     else:
-        for line in refused or warnings:
+        for line in refused or _format_notices(warnings):
             print(line)
     return _REFUSED if refused else 0
+
+
+def _format_notices(notices: list[model.Notice]) -> list[str]:
+    """Return a line for each warning, and then a marked line for each harmless notice."""
+    warnings = [str(notice) for notice in notices if not notice.is_harmless]
+    return warnings + [f"note: {notice}" for notice in notices if notice.is_harmless]
 
 
 def _diff(options: argparse.Namespace) -> int:
@@ -419,7 +424,9 @@ def _print_json(value: object) -> None:
 def _describe(item: Any) -> dict[str, Any]:
     """Return the fields of a refusal, a notice or a difference."""
     if not isinstance(item, errors.ComposeError):
-        return dataclasses.asdict(item)
+        fields = dataclasses.asdict(item)
+        fields.pop("is_preview_only", None)
+        return fields
     return {
         "file": item.file,
         "line": item.line or None,

@@ -5,6 +5,7 @@ service names and network aliases.
 """
 
 import contextlib
+import dataclasses
 import itertools
 import os
 import pathlib
@@ -39,6 +40,35 @@ def list_missing(project: model.Project) -> dict[str, list[str]]:
         if service in project.services and alias.lower() not in known:
             missing.setdefault(service, []).append(alias)
     return missing
+
+
+def list_notices(project: model.Project) -> list[model.Notice]:
+    """List a project's notices, with warnings for the names that are in use but missing."""
+    missing = list_missing(project)
+    notices = []
+    for notice in project.notices:
+        names = []
+        if notice.key == "links":
+            names = list_links(project, notice.service)
+        elif notice.key == "container_name":
+            written = project.list_ignored(("services", notice.service, notice.key))
+            names = [(notice.service, name) for name in written]
+        steps = [
+            f"add {alias} to the aliases under the networks of {service}"
+            for service, alias in dict.fromkeys(names)
+            if alias in missing.get(service, ())
+        ]
+        if steps:
+            reason = (
+                "has no effect, so connections to a name that is in use fail; "
+                f"{' and '.join(steps)}"
+            )
+            notice = dataclasses.replace(notice, reason=reason, is_harmless=False)
+        elif names and notice.service not in project.services:
+            # The key is inherited with `extends`, so its use is unknown.
+            notice = dataclasses.replace(notice, is_harmless=False)
+        notices.append(notice)
+    return notices
 
 
 def list_links(project: model.Project, name: str) -> list[tuple[str, str]]:

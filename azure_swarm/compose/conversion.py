@@ -7,6 +7,7 @@ from typing import Any
 
 from azure_swarm import user_files
 from azure_swarm.compose import (
+    aliases,
     engine_rules,
     errors,
     labels,
@@ -24,6 +25,8 @@ MAXIMUM_DATA = {"secrets": 511_999, "configs": 1_023_999}
 """The engine's limits, in bytes."""
 
 _DATA_SOURCES = ("file", "content", "environment")
+# These options of a mount concern SELinux and Docker Desktop, which hosts do not have.
+_HARMLESS_OPTIONS = ("z", "Z", "cached", "consistent", "delegated")
 _POOL_FIELDS = {
     "subnet": "Subnet",
     "ip_range": "IPRange",
@@ -80,6 +83,7 @@ class StackSpec:
     """For each service, the services that it waits for, with the condition."""
     published: list[published_ports.PublishedPort]
     warnings: list[model.Notice]
+    """All notices, including the harmless ones."""
     built_by: dict[str, str] = dataclasses.field(default_factory=dict)
     """For each service that runs an image which another one builds, that builder."""
     reading: str = ""
@@ -100,6 +104,8 @@ class StackSpec:
         default_factory=ImageVolumes, compare=False
     )
     """Empty until a deployment reads the images."""
+    check_command: str = dataclasses.field(default="", compare=False)
+    """The command that lists the notices; empty until a deployment sets it."""
 
     def list_too_new(self, engine: int) -> list[versions.Need]:
         """List the keys that need a newer engine than `engine`, a major version."""
@@ -132,7 +138,9 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
             path = ("services", name, "image")
             if project.list_unset(path):
                 raise project.refuse(path, "must name an image; got nothing.")
-            raise project.refuse(("services", name), "must have an image.")
+            raise project.refuse(
+                ("services", name), _explain_missing_image(project, name)
+            )
     for path, text in engine_rules.find_refusals(project):
         raise project.refuse(path, text)
 
@@ -169,6 +177,21 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
     for error in list_invalid_names(project):
         raise error
     return spec
+
+
+def _explain_missing_image(project: model.Project, name: str) -> str:
+    """Return the refusal of a service without an image, which may be an outdated override."""
+    path = ("services", name)
+    named = list(dict.fromkeys(document.file for document in project.named_files))
+    holding = {document.file for document in project.files if document.holds(path)}
+    if not holding.issubset(named[1:]):
+        return "must have an image."
+    first = min(map(named.index, holding))
+    earlier = ", ".join(map(str, named[:first]))
+    return (
+        f"has neither image nor build, since the earlier files ({earlier}) do not have "
+        "this service. Remove or rename the entry in this file."
+    )
 
 
 def list_invalid_names(project: model.Project) -> list[errors.KeyRefused]:
@@ -297,7 +320,7 @@ def _make_networks(project: model.Project) -> model.Section:
         driver = declaration.get("driver") or "overlay"
         if driver == "bridge":
             reason = "a bridge does not connect nodes, so the network is an overlay"
-            project.ignore(("networks", key, "driver"), reason)
+            project.ignore(("networks", key, "driver"), reason, is_harmless=True)
             driver = "overlay"
 
         optional = {
@@ -440,6 +463,12 @@ def _is_server(project: model.Project, name: str) -> bool:
     return bool(service.get("ports")) or is_checked or is_awaited
 
 
+def _limits_restarts(policy: dict[str, Any]) -> bool:
+    """True if a policy restarts after every exit, but only a few times in a task's life."""
+    is_always = policy.get("Condition", "any") == "any"
+    return is_always and bool(policy.get("MaxAttempts")) and not policy.get("Window")
+
+
 def _list_warnings(project: model.Project) -> list[model.Notice]:
     """List what loading ignored, what the specs leave out, and what stops tasks."""
     for path, text in engine_rules.find_hindrances(project):
@@ -451,7 +480,8 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
         published_ports.warn_of_addresses(project, name)
         deploy = service.get("deploy", {})
         if service.get("restart") and "restart_policy" in deploy:
-            project.ignore((*path, "restart"), "deploy.restart_policy takes precedence")
+            reason = "deploy.restart_policy takes precedence"
+            project.ignore((*path, "restart"), reason, is_harmless=True)
         elif service.get("restart") == "no" and _is_server(project, name):
             reason = (
                 "leaves this server down after a crash, and after its host restarts "
@@ -471,6 +501,13 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
                 f"use {advice} in place of on-failure, unless the service runs once"
             )
             project.warn((*path, *place), reason)
+        if _limits_restarts(policy) and _is_server(project, name):
+            reason = (
+                f"leaves this server down after {policy['MaxAttempts']} restarts, even if "
+                "they are months apart; remove the key, or add window to count only "
+                "recent restarts"
+            )
+            project.warn((*path, "deploy", "restart_policy", "max_attempts"), reason)
         if action == "rollback" and policy.get("Condition") == "none":
             reason = (
                 "undoes an update whose task ends within the time of monitor, even "
@@ -481,7 +518,8 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
             mounted.add(volume.get("source"))
             for option in volume.get("ignored", []):
                 reason = f"is mounted without the option {option}, which a swarm lacks"
-                project.warn((*path, "volumes", index), reason)
+                is_harmless = option in _HARMLESS_OPTIONS
+                project.warn((*path, "volumes", index), reason, is_harmless)
         for entry in service.get("extra_hosts", []):
             if ":" not in entry:
                 reason = f"loses {errors.show(entry)}, which has no address"
@@ -503,8 +541,8 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
 
     for key in project.networks:
         if key not in joined:
-            project.ignore(("networks", key), "no service joins it")
+            project.ignore(("networks", key), "no service joins it", is_harmless=True)
     for key in project.volumes:
         if key not in mounted:
-            project.ignore(("volumes", key), "no service mounts it")
-    return model.condense(project.notices)
+            project.ignore(("volumes", key), "no service mounts it", is_harmless=True)
+    return model.condense(aliases.list_notices(project))

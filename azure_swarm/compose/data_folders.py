@@ -57,10 +57,17 @@ def declare_volumes(
         folder = pathlib.Path(source)
         if folder in data:
             continue
-        if _is_for_data(project, path, volume):
-            data[folder] = _declare_volume(project, path, folder)
-        elif any(name.endswith(f"_{_make_key(project, folder)}") for name in existing):
-            data[folder] = _declare_volume(project, path, folder)
+        suffix = f"_{_make_key(project, folder)}"
+        is_deployed = any(name.endswith(suffix) for name in existing)
+        if is_for_data(volume):
+            target = posixpath.normpath(volume.get("target", ""))
+            specs = deployed(f"{project.stack}_{path[1]}")
+            # The notice then explains why a running service changes.
+            replaces_mount = any(target in mounts.index(spec) for spec in specs)
+            is_harmless = is_deployed or not replaces_mount
+            data[folder] = _declare_volume(project, path, folder, is_harmless)
+        elif is_deployed:
+            data[folder] = _declare_volume(project, path, folder, is_harmless=True)
             reason = (
                 "has files on this machine, so a new stack would refuse it. Move them out "
                 "of the folder, and copy them into the volume with 'azure-swarm cp'"
@@ -136,11 +143,7 @@ def warn_of_host_folders(project: model.Project) -> None:
         project.warn(path, reason)
 
 
-def _is_for_data(
-    project: model.Project,
-    path: errors.Path,
-    volume: dict[str, Any],
-) -> bool:
+def is_for_data(volume: dict[str, Any]) -> bool:
     """True if a mounted local path is a folder that has no files in a fresh clone."""
     source: model.LocalPath = volume["source"]
     if source.written.startswith("~"):
@@ -154,10 +157,8 @@ def _is_for_data(
         return source.written.endswith("/") or not is_file
     if not os.path.isdir(folder):
         return False
-    file, _ = project.locate(project.get_written(path))
-    return local_folders.is_empty(folder) or local_folders.is_ignored(
-        folder, pathlib.Path(file)
-    )
+    file = volume["place"].document.file
+    return local_folders.is_empty(folder) or local_folders.is_ignored(folder, file)
 
 
 def _make_key(project: model.Project, folder: pathlib.Path) -> str:
@@ -176,6 +177,7 @@ def _declare_volume(
     project: model.Project,
     path: errors.Path,
     folder: pathlib.Path,
+    is_harmless: bool,
 ) -> str:
     """Add the volume that stands for a folder, and return its key."""
     relative = os.path.relpath(folder, project.directory)
@@ -193,7 +195,7 @@ def _declare_volume(
         f"becomes the named volume {name}, "
         f"and nothing in the folder {local_folders.decode(relative)} of this machine travels"
     )
-    project.warn(path, reason)
+    project.warn(path, reason, is_harmless)
     return key
 
 

@@ -137,7 +137,9 @@ class _Service:
         deploy = self._deploy | {"mode": "replicated-job", "replicas": 0}
         if deploy.pop("update_config", None) is not None:
             path = (*self._path, "update_config")
-            self._project.ignore(path, "the service is a job, since it has a schedule")
+            self._project.ignore(
+                path, "the service is a job, since it has a schedule", is_harmless=True
+            )
         # With swarm's default, a run that fails would never end.
         if "restart_policy" not in deploy and not self._keys.get("restart"):
             self._keys["restart"] = "no"

@@ -22,6 +22,7 @@ from azure_swarm.compose import (
     merging,
     model,
     normalization,
+    overrides,
     readers,
     schema,
     secret_texts,
@@ -161,7 +162,7 @@ def _find_new(files: list[documents.Document]) -> Iterator[errors.Path]:
 
 
 def _find_unread(project: model.Project, first: pathlib.Path) -> model.Notice | None:
-    """Return the warning about files that Docker Compose would merge with the first."""
+    """Return the notice about files that Docker Compose would merge with the first."""
     directory = project.directory
     environment = project.options.environment
     if listed := environment.get("COMPOSE_FILE"):
@@ -186,7 +187,8 @@ def _find_unread(project: model.Project, first: pathlib.Path) -> model.Notice | 
     if os.path.abspath(first) not in merged or merged <= read:
         return None
     advice = f"to merge files, deploy a file with include: [{{path: [{example}]}}]"
-    return model.Notice(str(first), 1, "", key, f"{problem}; {advice}")
+    reason = f"{problem}; {advice}"
+    return model.Notice(str(first), 1, "", key, reason, is_harmless=True)
 
 
 class _Loader:
@@ -210,6 +212,7 @@ class _Loader:
         self._env_uses: list[env_sources.Use] = []
         self._documents: list[documents.Document] = []
         self._notices: list[model.Notice] = []
+        self._removals: list[overrides.Removal] = []
         self._stack = stack
         self._dialect = dialect
         self._root = root
@@ -250,6 +253,7 @@ class _Loader:
             if self._users[notice.file, notice.service] & active:
                 project.add(notice)
         normalization.normalize(project)
+        overrides.warn_of_lost_data(project, self._removals)
         if is_spec:
             self._read_env_files(project.services, project.refuse)
 
@@ -259,7 +263,9 @@ class _Loader:
             unset = ", ".join(key for key, value in own.items() if value is None)
             if unset and not given.stored.is_encrypted:
                 reason = f"passes on variables that are not set: {unset}"
-                project.warn(("services", name, "environment"), reason)
+                project.warn(
+                    ("services", name, "environment"), reason, is_harmless=True
+                )
         for variables, notices in self._dotenvs:
             # A `.env` may also serve other programs, or be a literal `env_file`.
             keys = {"", *variables.used}
@@ -349,13 +355,13 @@ class _Loader:
             includes = schema.INCLUDES(source.value.get("include") or [])
             for index, entry in enumerate(includes):
                 included = self._include(source, ("include", index), entry, chain)
-                read = self._merge(document, included, read)
+                read = self._merge_files(document, included, read)
 
             services = read.get("services", {})
             extended = {
                 name: self._extend(source, services, name, ()) for name in services
             }
-            merged = self._merge(document, merged, {**read, "services": extended})
+            merged = self._merge_files(document, merged, {**read, "services": extended})
 
         for service in merged["services"].values():
             if "build" in service:
@@ -363,6 +369,16 @@ class _Loader:
         for volume in merged.get("volumes", {}).values():
             sections.locate_device(directory, volume, self._options)
         return merged
+
+    def _merge_files(
+        self,
+        document: documents.Document,
+        base: _Sections,
+        over: _Sections,
+    ) -> _Sections:
+        """Merge a document over other files, and record the mounts that it removes."""
+        self._removals += overrides.list_removals(document, base.get("services", {}))
+        return self._merge(document, base, over)
 
     def _merge(
         self,
@@ -440,19 +456,26 @@ class _Loader:
         self._notices.extend(sections.find_ignored(source, self._dialect))
         if source.value.get("name", self._stack) != self._stack:
             reason = f"has no effect: the stack is called {self._stack}"
-            self._warn(document, ("name",), reason)
+            self._warn(document, ("name",), reason, is_harmless=True)
 
         read = sections.read(source, self._dialect, self._options)
+        sections.record_places(document, read.get("services", {}))
         if self._dialect is model.Dialect.STACK:
             # Docker reads the env files before it merges services.
             self._read_env_files(read.get("services", {}), source.refuse)
         return read
 
     def _warn(
-        self, document: documents.Document, path: errors.Path, reason: str
+        self,
+        document: documents.Document,
+        path: errors.Path,
+        reason: str,
+        is_harmless: bool = False,
     ) -> None:
+        file = str(document.file)
         line = document.line_of(path)
-        self._notices.append(model.Notice.at(str(document.file), line, path, reason))
+        notice = model.Notice.at(file, line, path, reason, is_harmless=is_harmless)
+        self._notices.append(notice)
 
     def _extend(
         self,

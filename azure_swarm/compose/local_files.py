@@ -10,6 +10,7 @@ one that git knows, and what editors and systems leave in a folder stays behind.
 """
 
 import hashlib
+import itertools
 import os
 import pathlib
 import posixpath
@@ -35,6 +36,16 @@ _NAME_LENGTH = 12
 # A key may follow its certificate in the same file.
 _PRIVATE_KEY = re.compile(rb"^-----BEGIN [A-Z0-9 ]*PRIVATE KEY", re.MULTILINE)
 _ADD_READ_ONLY = "add :ro (read_only: true in the long form)"
+_USE_IMAGE = (
+    "Let the service's Dockerfile COPY the files into the image, and remove the mount. "
+    "To keep it for development, remove it in an override file with "
+    "'volumes: !override [...]', which lists only the other mounts."
+)
+# Containers read these files, but do not write them.
+_READ_FILE = re.compile(
+    r"/(etc/nginx|docker-entrypoint-initdb\.d)/.*"
+    r"|.*(\.(sql|sh|ini|cnf|ya?ml|template)|/Caddyfile)"
+)
 
 
 def attach(
@@ -117,6 +128,8 @@ def _replace_mount(
     if not volume.get("target"):
         raise errors.Refusal("must have a target, since its type is bind.")
 
+    if source not in data and not volume.get("read_only") and os.path.isdir(source):
+        _refuse_source_code(project, service, source)
     data_folders.check_nesting(project, path, source, data)
     if source in data:
         named = volume | {"type": "volume", "source": data[source]}
@@ -147,7 +160,9 @@ def _replace_mount(
             "is mounted read-only, since the nodes only get a copy of the file; "
             f"{_ADD_READ_ONLY}, or use a named volume if the container writes to it"
         )
-        project.warn(path, reason)
+        project.warn(
+            path, reason, is_harmless=bool(_READ_FILE.fullmatch(volume["target"]))
+        )
 
     files = [source] if is_file else _list_files(project, path, source)
     configs = []
@@ -178,6 +193,38 @@ def _replace_mount(
 def _has_writable_tmpfs(spec: ApiObject, target: str) -> bool:
     mount = mounts.index(spec).get(posixpath.normpath(target), {})
     return mount.get("Type") == "tmpfs" and not mount.get("ReadOnly")
+
+
+def _refuse_source_code(
+    project: model.Project,
+    service: dict[str, Any],
+    folder: pathlib.Path,
+) -> None:
+    """Refuse a writable folder that belongs in the image, and not in a volume or in configs."""
+    if local_folders.is_empty(folder):
+        return
+    contexts = [
+        pathlib.Path(builder["build"]["context"])
+        for builder in project.services.values()
+        if "build" in builder
+        and (builder is service or builder.get("image", "") == service.get("image"))
+    ]
+    roots = [project.directory, *contexts]
+    is_whole = any(root.is_relative_to(folder) for root in roots)
+    is_built = any(folder.is_relative_to(context) for context in contexts)
+    files = filter(_has_content, local_folders.find_entries(folder))
+    is_large = any(itertools.islice(files, _MOST_FILES, None))
+    if not (is_whole or is_built or is_large):
+        return
+
+    text = f"must not mount {folder}, since the nodes cannot reach it. {_USE_IMAGE}"
+    if not is_whole:
+        text += " If the service writes data there, let git ignore the folder's files."
+    raise errors.Refusal(text)
+
+
+def _has_content(file: pathlib.Path) -> bool:
+    return os.path.isfile(file) and file.stat().st_size > 0
 
 
 def _refuse_writable_folder(volume: dict[str, Any]) -> None:
@@ -219,15 +266,18 @@ def _list_files(
             links.append(entry)
 
     if len(files) > _MOST_FILES:
-        text = f"must have at most {_MOST_FILES} files; {folder} has {len(files)}."
-        raise errors.Refusal(text)
+        raise errors.Refusal(
+            f"must not mount {folder}, since it has {len(files)} files, and only "
+            f"{_MOST_FILES} can be copied to the nodes. {_USE_IMAGE}"
+        )
     for missing, why in (
         (empty, "an empty file cannot travel"),
         (links, "a link travels only if it leads to a file"),
     ):
         if missing:
             names = local_folders.join_names(missing, folder)
-            project.warn(path, f"is mounted without {names}: {why}")
+            is_harmless = all(map(local_folders.is_placeholder, missing))
+            project.warn(path, f"is mounted without {names}: {why}", is_harmless)
 
     root = project.directory.resolve()
     outside = [file for file in files if not file.resolve().is_relative_to(root)]

@@ -22,13 +22,17 @@ _LEFTOVERS = (
     "__pycache__",
 )
 _LEFTOVER = re.compile("|".join(map(fnmatch.translate, _LEFTOVERS)))
-# Files that keep an empty folder in git.
 _PLACEHOLDERS = (".gitignore", ".gitkeep", ".keep")
 
 
 def is_leftover(name: str) -> bool:
     """True for a file or folder that an editor or a system writes by itself."""
     return _LEFTOVER.fullmatch(name) is not None
+
+
+def is_placeholder(file: pathlib.Path) -> bool:
+    """True for a file that keeps an empty folder in git."""
+    return file.name in _PLACEHOLDERS
 
 
 def find_entries(folder: pathlib.Path) -> Iterator[pathlib.Path]:
@@ -57,7 +61,7 @@ def is_ignored(folder: pathlib.Path, compose_file: pathlib.Path) -> bool:
 
 def _is_negligible(file: pathlib.Path) -> bool:
     is_blank = os.path.isfile(file) and not file.stat().st_size
-    return is_blank or file.name in _PLACEHOLDERS or is_leftover(file.name)
+    return is_blank or is_placeholder(file) or is_leftover(file.name)
 
 
 def _ask_git(path: pathlib.Path) -> list[pathlib.Path] | None:

@@ -6,7 +6,7 @@ import enum
 import os
 import pathlib
 from collections.abc import Iterable, Mapping
-from typing import Any, Self, TypeVar
+from typing import Any, NamedTuple, Self, TypeVar
 
 from azure_swarm.compose import documents, env_sources, errors, interpolation
 from azure_swarm.engine_api import names
@@ -32,6 +32,24 @@ class LocalPath(str):
     """The path as the file has it."""
 
 
+class Place(NamedTuple):
+    """Where a file declares a mount. Merging changes its index, and `extends` its service."""
+
+    key: str
+    """`volumes` or `tmpfs`."""
+    position: int
+    service: str
+    document: documents.Document
+
+    @property
+    def path(self) -> errors.Path:
+        """The mount's path in the document."""
+        return ("services", self.service, self.key, self.position)
+
+    def __str__(self) -> str:
+        return f"{self.document.file}:{self.document.line_of(self.path)}"
+
+
 class Dialect(enum.Enum):
     """The rules by which files are read."""
 
@@ -53,6 +71,10 @@ class Notice:
     service: str
     key: str
     reason: str
+    is_harmless: bool = dataclasses.field(default=False, kw_only=True)
+    """True if it means neither downtime, data loss, exposure nor a failed deployment."""
+    is_preview_only: bool = dataclasses.field(default=False, kw_only=True)
+    """True for a harmless notice that `compose check` cannot list, since it needs a stack."""
 
     @classmethod
     def at(
@@ -81,6 +103,10 @@ class Notice:
     def __str__(self) -> str:
         return str(self.make_error())
 
+    def make_preview_note(self) -> Self:
+        """Return it as a harmless notice that only a preview can give."""
+        return dataclasses.replace(self, is_harmless=True, is_preview_only=True)
+
     def make_error(self) -> errors.StrictError:
         """Return the error that is raised for the notice if `strict` is set."""
         text = f"{self.reason}."
@@ -90,9 +116,9 @@ class Notice:
 def condense(notices: Iterable[_Notice]) -> list[_Notice]:
     """Sort notices, and let one stand for many that say the same about a key."""
     groups = collections.defaultdict(list)
-    for notice in sorted(set(notices)):
+    for notice in _join_unset(sorted(set(notices))):
         key, _, _ = notice.key.partition("[")
-        groups[notice.file, key, notice.reason].append(notice)
+        groups[notice.file, key, notice.reason, notice.is_harmless].append(notice)
 
     condensed = []
     for first, *others in groups.values():
@@ -103,6 +129,26 @@ def condense(notices: Iterable[_Notice]) -> list[_Notice]:
         reason = f"{first.reason} ({len(others)} more like it in {', '.join(places)})"
         condensed.append(dataclasses.replace(first, reason=reason))
     return sorted(condensed)
+
+
+def _join_unset(notices: list[_Notice]) -> list[_Notice]:
+    """Replace the notices about unset variables by the first, which then names them all."""
+    kept = []
+    by_variable: dict[str, _Notice] = {}
+    for notice in notices:
+        if variable := interpolation.find_described(notice.reason):
+            by_variable.setdefault(variable, notice)
+        else:
+            kept.append(notice)
+    if not by_variable:
+        return kept
+
+    variable, *others = by_variable
+    first = by_variable[variable]
+    reason = first.reason
+    if others:
+        reason += f". Other variables that are not set: {', '.join(others)}"
+    return [*kept, dataclasses.replace(first, reason=reason)]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -210,11 +256,16 @@ class Project:
 
     def get_written(self, path: errors.Path) -> errors.Path:
         """Return the path in the files of a key here. That of a volume may differ."""
+        place = self._find_place(path)
+        return (*place.path, *path[len(place.path) :]) if place else path
+
+    def _find_place(self, path: errors.Path) -> Place | None:
+        """Return the place of the mount that a path leads to or into."""
         match path:
-            case ("services", str(name), "volumes", int(index), *rest):
-                place = self.services[name]["volumes"][index]["place"]
-                return ("services", name, *place, *rest)
-        return path
+            case ("services", str(name), "volumes", int(index), *_):
+                place: Place = self.services[name]["volumes"][index]["place"]
+                return place
+        return None
 
     def list_ignored(self, path: errors.Path) -> list[str]:
         """List the values that the files give a key which the loader has left out."""
@@ -257,6 +308,9 @@ class Project:
 
         If no file has it, return those of its nearest parent.
         """
+        if place := self._find_place(path):
+            line = place.document.line_of(self.get_written(path))
+            return str(place.document.file), line
         for length in range(len(path), 0, -1):
             nearest = path[:length]
             for document in reversed(self.files):
@@ -271,9 +325,8 @@ class Project:
         missing: errors.Missing = None,
     ) -> errors.KeyRefused:
         """Return the error that refuses a key of the merged files."""
-        path = self.get_written(path)
         place = self.locate(self._find_entry(path))
-        refusal = errors.Refusal(text, path, missing)
+        refusal = errors.Refusal(text, self.get_written(path), missing)
         return interpolation.refuse(place, refusal, self.list_unset(path))
 
     def require_declared(self, path: errors.Path, section: str, key: str) -> None:
@@ -292,17 +345,23 @@ class Project:
         entry = self._find_entry(path)
         holding = [document for document in self.files if document.holds(entry)]
         raw = holding[-1].get(entry) if holding else None
+        if place := self._find_place(path):
+            raw = place.document.get(self.get_written(path))
         return interpolation.list_unset(raw, self.options.environment)
 
-    def warn(self, path: errors.Path, reason: str) -> None:
-        """Add a notice about a key."""
-        path = self.get_written(path)
+    def make_notice(self, path: errors.Path, reason: str) -> Notice:
+        """Return a warning about a key of the merged files."""
         file, line = self.locate(self._find_entry(path))
-        self.add(Notice.at(file, line, path, reason))
+        return Notice.at(file, line, self.get_written(path), reason)
 
-    def ignore(self, path: errors.Path, reason: str) -> None:
+    def warn(self, path: errors.Path, reason: str, is_harmless: bool = False) -> None:
+        """Add a notice about a key."""
+        notice = self.make_notice(path, reason)
+        self.add(dataclasses.replace(notice, is_harmless=is_harmless))
+
+    def ignore(self, path: errors.Path, reason: str, is_harmless: bool = False) -> None:
         """Add the notice that a key has no effect."""
-        self.warn(path, f"has no effect: {reason}")
+        self.warn(path, f"has no effect: {reason}", is_harmless)
 
     def add(self, notice: Notice) -> None:
         """Add a notice, or raise it if `strict` is set."""

@@ -59,7 +59,7 @@ def apply_profiles(project: model.Project) -> None:
         profiles = service.pop("profiles", [])
         if profiles and "*" not in active and active.isdisjoint(profiles):
             reason = f"none of its profiles {', '.join(profiles)} is active"
-            project.ignore(("services", name), reason)
+            project.ignore(("services", name), reason, is_harmless=True)
             del project.services[name]
 
     if project.profiles and not project.services:
@@ -75,12 +75,9 @@ def normalize(project: model.Project) -> None:
     is_stack = project.dialect is model.Dialect.STACK
     for name, service in project.services.items():
         _move_to_deploy(project, name, service)
-        # The list gains and loses entries, so each remembers its place for messages.
-        volumes = []
-        for key in ("volumes", "tmpfs"):
-            for index, volume in enumerate(service.pop(key, [])):
-                volumes.append(volume | {"place": (key, index)})
-        service["volumes"] = volumes
+        # Services that extend each other share their mounts, so these are copied.
+        volumes = [*service.pop("volumes", []), *service.pop("tmpfs", [])]
+        service["volumes"] = [dict(volume) for volume in volumes]
 
         try:
             for key in ("command", "entrypoint"):
@@ -103,11 +100,22 @@ def normalize(project: model.Project) -> None:
                 "a swarm node pulls an image if, and only if, "
                 "it does not have the digest"
             )
-            project.ignore(("services", name, "pull_policy"), reason)
+            # These policies expect an image that no registry may have.
+            is_local = policy in ("never", "build") and not _is_built(project, service)
+            path = ("services", name, "pull_policy")
+            project.ignore(path, reason, is_harmless=not is_local)
 
     _resolve_dependencies(project)
     for name in project.list_awaited("service_completed_successfully"):
         _make_job(project, name)
+
+
+def _is_built(project: model.Project, service: dict[str, Any]) -> bool:
+    """True if a service builds its image, or another service does."""
+    built = [
+        other.get("image") for other in project.services.values() if "build" in other
+    ]
+    return service.get("image") in built
 
 
 def _move_to_deploy(project: model.Project, name: str, service: dict[str, Any]) -> None:
@@ -168,7 +176,7 @@ def _count_devices(
             count = len(request["device_ids"])
             if "count" in request:
                 reason = f"the number of device_ids counts, which is {count}"
-                project.ignore((*path, index, "count"), reason)
+                project.ignore((*path, index, "count"), reason, is_harmless=True)
         if count == "all" or count < 0:
             text = (
                 "must be a number, since a swarm cannot assign all devices of a node."
@@ -194,7 +202,7 @@ def _resolve_dependencies(project: model.Project) -> None:
                 conditions[dependency] = options.get("condition", "service_started")
                 if options.get("restart"):
                     reason = "a swarm does not restart a service because of another one"
-                    project.ignore((*path, "restart"), reason)
+                    project.ignore((*path, "restart"), reason, is_harmless=True)
             elif not is_stack and options.get("required", True):
                 text = (
                     "must name a service with an active profile; "
@@ -253,7 +261,7 @@ def _make_job(project: model.Project, name: str) -> None:
     service["deploy"] = deploy | {"mode": _JOB_MODES[mode]}
     if service["deploy"].pop("update_config", None) is not None:
         reason = "the service is a job, since others wait for its end"
-        project.ignore((*path, "deploy", "update_config"), reason)
+        project.ignore((*path, "deploy", "update_config"), reason, is_harmless=True)
     # Docker Compose's default. With the swarm's, a job that fails would never end.
     if policy is None and not restart:
         service["restart"] = "no"

@@ -89,14 +89,15 @@ def warn_of_addresses(project: model.Project, name: str) -> None:
         )
         if tcp := [port for port in closed if port.protocol == "tcp"]:
             reason += f"; to connect, run '{tcp[0].make_forward_command(name)}'"
-        project.warn(path, reason)
+        project.warn(path, reason, is_harmless=True)
     if others:
         addresses = ", ".join(dict.fromkeys(port.host_ip for port in others))
         reason = (
             f"has {_name_ports(others)} on every address of the nodes, not only on "
             f"{addresses}, since a swarm cannot choose one"
         )
-        project.warn(path, reason)
+        is_limited = any(port.has_address and not port.is_local for port in others)
+        project.warn(path, reason, is_harmless=not is_limited)
 
 
 def _name_ports(ports: list[PublishedPort]) -> str:

@@ -48,6 +48,8 @@ class Key:
     """Why the key has no effect on a swarm."""
     ignored_values: Mapping[str, str] | None = None
     """Other reasons, by a value's text before its colon. `{}` is the text after it."""
+    is_harmless: bool = False
+    """Ignoring the key causes neither downtime, data loss, exposure nor a failed deployment."""
     refused: str = ""
     """What to do instead of using the key. Ignoring it would change the service."""
     stack: str = ""

@@ -65,6 +65,11 @@ def _ignored(why: str, names: str, new: bool = False) -> dict[str, Key]:
     return _keys(readers.anything, names, ignored=why, new=new)
 
 
+def _harmless(why: str, names: str, new: bool = False) -> dict[str, Key]:
+    """Return keys that have no effect on a swarm, and that no service needs there."""
+    return _keys(readers.anything, names, ignored=why, new=new, is_harmless=True)
+
+
 _ULIMIT = Table(
     "a ulimit",
     _keys(readers.ulimit, "soft hard"),
@@ -100,7 +105,7 @@ _BUILD = Table(
         **_keys(readers.scalar, "provenance sbom"),
         **_keys(Listed(_BUILD_SECRET), "secrets"),
         **_keys(_ULIMITS, "ulimits"),
-        **_ignored("the program names the images", "tags"),
+        **_harmless("the program names the images", "tags"),
         **_ignored(_NO_OPTION, "entitlements isolation no_cache_filter privileged ssh"),
     },
     short=lambda value: {"context": text(value)},
@@ -114,8 +119,8 @@ _PORT = Table(
         **_keys(natural, "target"),
         **_keys(readers.published, "published"),
         **_new(text, "host_ip"),
-        **_ignored("the engine's API has no names for ports", "name", new=True),
-        **_ignored(_NO_SETTING, "app_protocol", new=True),
+        **_harmless("the engine's API has no names for ports", "name", new=True),
+        **_harmless(_NO_SETTING, "app_protocol", new=True),
     },
     short=lambda value: short_syntax.read_ports(readers.scalar(value)),
     form="a port such as '8080:80'",
@@ -124,13 +129,14 @@ _PORT = Table(
 
 _BIND = {
     **_keys(text, "propagation"),
-    **_ignored("a swarm never creates the host path", "create_host_path"),
-    **_ignored(_NO_SETTING, "recursive selinux"),
+    **_harmless("a swarm never creates the host path", "create_host_path"),
+    **_ignored(_NO_SETTING, "recursive"),
+    **_harmless(_NO_SETTING, "selinux"),
 }
 _VOLUME_OPTIONS = {
     **_keys(boolean, "nocopy"),
     **_keys(text, "subpath", engine=26),
-    **_ignored("set labels where the volume is declared", "labels"),
+    **_harmless("set labels where the volume is declared", "labels"),
 }
 _TMPFS = Table("tmpfs", _keys(size, "size") | _keys(readers.mode, "mode"))
 _MOUNT = Table(
@@ -321,8 +327,9 @@ SERVICE = Table(
             engine={"exec": TMPFS_EXEC_ENGINE},
         ),
         # Both dialects ignore these.
-        **_ignored(_OTHER_NAME, "container_name links"),
-        **_ignored("services on one network reach each other on every port", "expose"),
+        # `aliases` turns the notice into a warning if a service uses the name.
+        **_harmless(_OTHER_NAME, "container_name links"),
+        **_harmless("services on one network reach each other on every port", "expose"),
         **_ignored(f"{_NO_SETTING}; add what it needs with cap_add", "privileged"),
         **_ignored(_NO_SETTING, "devices"),
         "network_mode": Key(
@@ -350,9 +357,10 @@ SERVICE = Table(
         **_new(text, "platform pull_policy"),
         **_new(unique_texts, "profiles"),
         **_new(natural, "scale"),
-        **_ignored("a stack has no terminal to attach to", "attach", new=True),
+        **_harmless("a stack has no terminal to attach to", "attach", new=True),
         **_ignored("use deploy.resources.limits.cpus", "cpu_quota", new=True),
-        **_ignored("it is meant for a developer's machine", "develop", new=True),
+        **_harmless("it is meant for a developer's machine", "develop", new=True),
+        **_harmless(_NO_SETTING, "annotations pull_refresh_after", new=True),
         **_ignored("write labels in the compose file", "label_file", new=True),
         **_ignored(
             "a swarm uses the default runtime of each node",
@@ -361,10 +369,10 @@ SERVICE = Table(
         ),
         **_ignored(
             _NO_SETTING,
-            "annotations blkio_config cgroup cpu_count cpu_percent cpu_period "
+            "blkio_config cgroup cpu_count cpu_percent cpu_period "
             "cpu_rt_period cpu_rt_runtime cpu_shares cpuset device_cgroup_rules "
             "mem_swappiness memswap_limit models oom_kill_disable post_start pre_stop "
-            "pull_refresh_after storage_opt umask use_api_socket uts",
+            "storage_opt umask use_api_socket uts",
             new=True,
         ),
         "pre_start": Key(refused=_JOB, new=True),

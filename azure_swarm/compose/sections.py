@@ -104,6 +104,14 @@ def read(
     return sections
 
 
+def record_places(document: documents.Document, services: model.Section) -> None:
+    """Give each mount its place for messages, since the lists gain and lose entries."""
+    for name, service in services.items():
+        for key in ("volumes", "tmpfs"):
+            for index, volume in enumerate(service.get(key, [])):
+                volume["place"] = model.Place(key, index, name, document)
+
+
 def find_ignored(source: SourceFile, dialect: model.Dialect) -> Iterator[model.Notice]:
     """Find the keys without effect."""
     is_stack = dialect is model.Dialect.STACK
@@ -119,7 +127,8 @@ def find_ignored(source: SourceFile, dialect: model.Dialect) -> Iterator[model.N
             word, _, argument = value.partition(":")
             why = key.ignored_values.get(word, why).format(argument)
         line = source.document.line_of(path)
-        yield model.Notice.at(file, line, path, f"has no effect: {why}")
+        reason = f"has no effect: {why}"
+        yield model.Notice.at(file, line, path, reason, is_harmless=key.is_harmless)
 
 
 def locate(source: SourceFile, path: str, options: model.Options) -> pathlib.Path:

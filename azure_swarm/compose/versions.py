@@ -29,7 +29,7 @@ def list_engine_needs(project: model.Project) -> list[Need]:
     needs = []
     for path, engine in _find_new_keys(project):
         written = project.get_written(path)
-        file, line = project.locate(written)
+        file, line = project.locate(path)
         reason = f"needs Docker Engine {engine} or newer; Debian 13 has 26.1"
         need = Need.at(file, line, written, reason, engine=engine)
         if (need.service, need.key) not in without_effect:

@@ -80,6 +80,10 @@ class Service:
         """Add a notice about it."""
         self.project.warn(self.path, reason)
 
+    def note(self, path: errors.Path, reason: str) -> None:
+        """Add a harmless notice about one of its keys."""
+        self.project.add(self.project.make_notice(path, reason).make_preview_note())
+
     def drop_notices(self, start: str = "") -> None:
         """Remove the notices about those of its keys that begin with `start`."""
         for notice in list(self.project.notices):
@@ -242,7 +246,8 @@ def list_definitions(service: Service) -> list[Definition]:
         elif _TRAEFIK_1.match(label.key):
             outdated.append(label)
         elif label.key.lower().startswith("traefik.tls."):
-            label.ignore("every name under TLS gets a certificate of its own")
+            reason = "has no effect: every name under TLS gets a certificate of its own"
+            service.note(label.path, reason)
 
     if outdated and not definitions:
         raise outdated[0].refuse(

@@ -32,7 +32,10 @@ def leave_out(services: Iterable[labels.Service]) -> proxy_flags.Flags:
                 )
                 flags.lost.append((labels.Label(service, service.path, "", ""), loss))
             _remove(service)
-            service.warn(reason)
+            if unread:
+                service.warn(reason)
+            else:
+                service.note(service.path, reason)
             has_traefik = True
         elif is_marked:
             _remove(service)
@@ -59,7 +62,7 @@ def free_ports(service: labels.Service, *, has_site: bool) -> None:
         )
         raise service.project.refuse(path, f"must not publish {ports}; {advice}.")
 
-    service.project.warn(path, f"no longer publishes {ports}; its routers lead to it")
+    service.note(path, f"no longer publishes {ports}; its routers lead to it")
     kept = [port for port in service.keys["ports"] if port not in taken]
     service.keys["ports"] = kept
 

@@ -18,6 +18,7 @@ from azure_swarm.components.swarm import (
     env_values,
     image_volumes,
     missing_files,
+    notices,
     release_record,
     schedules,
     secret_values,
@@ -203,8 +204,10 @@ def convert_project(
     if name not in record.BUILT_IN:
         image_volumes.read(model, access or image_volumes.Access())
     for service, reason in volume_names.assign(model):
-        path = ("services", service)
-        model.warnings.append(compose.Notice.at(*project.locate(path), path, reason))
+        notice = project.make_notice(("services", service), reason)
+        # For a running service, the notice explains a change.
+        is_running = bool(present.list_specs(model.services[service]["Name"]))
+        model.warnings.append(notice if is_running else notice.make_preview_note())
     missing_files.refuse_losses(project, model)
     with inputs.Checks(owner) as checks:
         for port in model.published:
@@ -220,6 +223,9 @@ def convert_project(
         for key, secret in project.secrets.items()
         if str(secret.get("file", "")).endswith(".example")
     }
+    model = dataclasses.replace(
+        model, check_command=notices.make_check_command(project)
+    )
     return ComposeFiles(model, frozenset(examples & model.secrets.keys()))
 
 
@@ -368,8 +374,7 @@ class ComposeStack(pulumi.ComponentResource):
         self._cluster = args["cluster"]
         if model.reading:
             pulumi.info(model.reading, self)
-        for notice in model.warnings:
-            pulumi.warn(str(notice), self)
+        notices.report(model, self)
         if unchecked := model.image_volumes.unchecked:
             pulumi.info(image_volumes.describe_unchecked(unchecked), self)
 

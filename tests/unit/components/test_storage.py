@@ -26,8 +26,10 @@ class Program:
         self._file = folder / "compose.yaml"
         self.state = []
         self.warnings = []
+        self.notes = []
         monkeypatch.setattr(last_update, "read_resources", lambda: self.state)
         monkeypatch.setattr(pulumi, "warn", lambda text, *_: self.warnings.append(text))
+        monkeypatch.setattr(pulumi, "info", lambda text, *_: self.notes.append(text))
 
     def runs(self, mount):
         spec = {"TaskTemplate": {"ContainerSpec": {"Mounts": [mount]}}}
@@ -235,13 +237,22 @@ def test_an_upgrade_only_warns_of_the_image_volume_of_a_running_service(program)
 def test_an_anonymous_volume_that_is_kept_is_announced(program):
     program.deploy({"image": "box", "volumes": ["/app/public"]})
 
-    (warning,) = program.warnings
-    assert warning.endswith(
+    (note,) = [text for text in program.notes if "anonymous" in text]
+    assert program.warnings == []
+    assert note.endswith(
         "has an anonymous volume at /app/public, which becomes the named volume "
         "app_db.app.public. It keeps its files across releases, and hides those of newer "
         "images. To start each task with the image's files instead, add "
         "'azure-swarm.ephemeral: /app/public' to the service's deploy.labels."
     )
+
+
+def test_an_anonymous_volume_that_changes_a_running_service_is_a_warning(program):
+    program.runs(_VOLUME)
+
+    program.deploy({**_DB, "volumes": ["data:/data", "/app/public"]}, hosts=_HOSTS)
+
+    assert "has an anonymous volume at /app/public" in "".join(program.warnings)
 
 
 def test_a_relative_ephemeral_path_is_refused(program):

@@ -228,6 +228,21 @@ def test_check_refuses_with_status_1(files):
     assert _run(files, "check", "b.yaml", "--strict").returncode == 1
 
 
+def test_check_prints_warnings_first_and_marks_harmless_notes(files):
+    (files / "c.yaml").write_text(
+        "services: {web: {image: a, expose: [80], ipc: host}}"
+    )
+
+    lines = _run(files, "check", "c.yaml").stdout.splitlines()
+    strict = _run(files, "check", "c.yaml", "--strict")
+
+    assert [line.partition(" has")[0] for line in lines] == [
+        "c.yaml:1: services.web.ipc",
+        "note: c.yaml:1: services.web.expose",
+    ]
+    assert (strict.returncode, len(strict.stdout.splitlines())) == (1, 2)
+
+
 def test_check_prints_json(files):
     good = json.loads(_run(files, "check", "b.yaml", "--json").stdout)
     bad = json.loads(_run(files, "check", "bad.yaml", "--json").stdout)
@@ -235,7 +250,9 @@ def test_check_prints_json(files):
     notice = {"file": "b.yaml", "line": 1, "service": "web", "key": "ipc"}
     assert good == {
         "refused": [],
-        "warnings": [{**notice, "reason": good["warnings"][0]["reason"]}],
+        "warnings": [
+            {**notice, "reason": good["warnings"][0]["reason"], "is_harmless": False}
+        ],
     }
     reason = "must be an image reference such as nginx:1.27; got 'Nginx'."
     refused = {

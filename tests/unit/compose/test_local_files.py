@@ -291,7 +291,10 @@ def test_what_every_host_has_is_no_warning(folder, path):
             "must have files of 1 to 1023999 bytes, since they travel as configs; "
             "FOLDER/empty has 0, so put a line into it, or use a named volume for data.",
         ),
-        ("./many:/x:ro", "must have at most 50 files; FOLDER/many has 51."),
+        (
+            "./many:/x:ro",
+            "must not mount FOLDER/many, since it has 51 files, and only 50 can be copied",
+        ),
     ],
 )
 def test_what_cannot_travel_is_refused(folder, volume, refusal):

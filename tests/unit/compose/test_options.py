@@ -86,9 +86,9 @@ def test_a_tmpfs_loses_only_the_options_that_a_swarm_lacks(tmp_path):
 
 
 def test_many_equal_warnings_are_one(tmp_path):
-    other = "b: {extends: a}, c: {extends: a}"
+    other = "b: {image: b, volumes: *mounts}, c: {image: c, volumes: *mounts}"
 
-    spec = _convert(tmp_path, "volumes: ['/x:/x:z', '/y:/y:z']", other)
+    spec = _convert(tmp_path, "volumes: &mounts ['/x:/x:z', '/y:/y:z']", other)
 
     assert _list_warnings(spec) == [
         "volumes[0] is mounted without the option z, which a swarm lacks "

@@ -96,7 +96,7 @@ def test_merged_files_keep_their_own_lines(tmp_path):
     assert _find(tmp_path, base, over) == [
         "0.yaml:2: services.a.user must be a string; got 1.",
         "1.yaml:3: services.a.tty must be true or false; got 1.",
-        "1.yaml:3: services.a.volumes[0] must be declared under the top-level "
+        "0.yaml:2: services.a.volumes[0] must be declared under the top-level "
         "volumes; 'bb' is not.",
     ]
 

@@ -54,8 +54,8 @@ def test_every_unset_variable_without_a_default_is_named(convert, dialect):
 
     assert warnings == [
         "c.yaml:4: services.a.environment passes on variables that are not set: D, E.",
-        "c.yaml:4: services.a.environment.A uses the variable ONE, which is not set.",
-        "c.yaml:4: services.a.environment.A uses the variable TWO, which is not set.",
+        "c.yaml:4: services.a.environment.A uses the variable ONE, which is not set. "
+        "Other variables that are not set: TWO.",
     ]
 
 

@@ -1,0 +1,68 @@
+"""Finds the places where an override file no longer fits the files that it is merged over."""
+
+import dataclasses
+import json
+import posixpath
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from azure_swarm.compose import data_folders, documents, model
+from azure_swarm.engine_api import homes
+
+
+@dataclasses.dataclass(frozen=True)
+class Removal:
+    """A mount that the tag `!reset` or `!override` of a later file removes."""
+
+    document: documents.Document
+    service: str
+    volume: dict[str, Any]
+
+
+def list_removals(
+    document: documents.Document,
+    services: model.Section,
+) -> Iterator[Removal]:
+    """List the mounts of earlier services that the tags of a document remove."""
+    for name, service in services.items():
+        path = ("services", name, "volumes")
+        if any(tagged == path[: len(tagged)] for tagged in document.replaced):
+            for volume in service.get("volumes", []):
+                yield Removal(document, name, volume)
+
+
+def warn_of_lost_data(project: model.Project, removals: Iterable[Removal]) -> None:
+    """Warn of each removed mount for data that no other mount replaces."""
+    for removal in removals:
+        service = project.services.get(removal.service)
+        if service is None or not _loses_data(service, removal.volume):
+            continue
+        target = removal.volume["target"]
+        place: model.Place = removal.volume["place"]
+        written = place.document.get(place.path)
+        entry = written if isinstance(written, str) else json.dumps(written)
+        reason = (
+            f"drops the mount at {target} that {place} declares, so the files there are "
+            f"lost with each task. To keep them, add '- {entry}' under "
+            "'volumes: !override' in this file. If they are disposable, "
+            f"{homes.advise_ephemeral(target)}"
+        )
+        path = ("services", removal.service, "volumes")
+        line = removal.document.line_of(path)
+        project.add(model.Notice.at(str(removal.document.file), line, path, reason))
+
+
+def _loses_data(service: dict[str, Any], volume: dict[str, Any]) -> bool:
+    """True if a service would write files that matter to the target of a removed mount."""
+    if volume.get("read_only") or not volume.get("source") or not volume.get("target"):
+        return False
+    target = posixpath.normpath(volume["target"])
+    mounted = [
+        posixpath.normpath(kept.get("target", "")) for kept in service["volumes"]
+    ]
+    spec = {"Labels": service.get("deploy", {}).get("labels", {})}
+    if target in mounted or homes.is_cache(target) or homes.is_ephemeral(spec, target):
+        return False
+    if isinstance(volume["source"], model.LocalPath):
+        return data_folders.is_for_data(volume)
+    return bool(volume["type"] == "volume")

@@ -1,0 +1,50 @@
+"""Reports the notices about an application's compose files in a preview."""
+
+import pathlib
+import shlex
+
+import pulumi
+
+from azure_swarm import compose, hints
+from azure_swarm.components.swarm import env_values
+from azure_swarm.compose import env_sources
+
+
+def report(model: compose.StackSpec, application: pulumi.Resource) -> None:
+    """Log each warning, and one message for all harmless notices."""
+    listed = 0
+    lines = []
+    for notice in model.warnings:
+        if not notice.is_harmless:
+            pulumi.warn(str(notice), application)
+        elif notice.is_preview_only or not model.check_command:
+            lines.append(str(notice))
+        else:
+            listed += 1
+
+    if listed:
+        notes = "1 harmless note" if listed == 1 else f"{listed} harmless notes"
+        summary = (
+            f"The compose files have {notes}. For details, run: {model.check_command}"
+        )
+        lines.insert(0, summary)
+    if lines:
+        pulumi.info("\n".join(lines), application)
+
+
+def make_check_command(project: compose.Project) -> str:
+    """Return the command that reads an application's files as this deployment does."""
+    commands = env_values.make_hints()
+    files = dict.fromkeys(document.file for document in project.named_files)
+    words = [*map(env_sources.show, files), "--as-deployed", "--stack", project.stack]
+
+    given = project.given
+    settings = pathlib.Path(f"Pulumi.{commands.stack}.yaml")
+    has_values = given.environment or given.secrets or given.stored.contents
+    if has_values and settings.is_file():
+        words += ["--variables", env_sources.show(settings)]
+    if given.allow_outside:
+        words.append("--allow-outside")
+    # The Makefile has no target for this command.
+    program = hints.SCRIPT if commands.program == hints.MAKE else commands.program
+    return f"{program} compose check {shlex.join(words)}"

@@ -1,0 +1,151 @@
+"""Which notices are warnings, and which are harmless."""
+
+import pytest
+
+from azure_swarm import compose
+
+
+@pytest.fixture
+def convert(tmp_path):
+    """Return a function that lists the notices about a service's keys and other sections."""
+    for name in ("cache.conf", "init.sql", "Caddyfile", "conf/a.conf"):
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text("text")
+    (tmp_path / "conf/.gitkeep").touch()
+
+    def convert(keys="init: true", rest="", deployed=(), **environment):
+        file = tmp_path / "compose.yaml"
+        file.write_text(f"services:\n  web: {{image: web, {keys}}}\n{rest}")
+        project = compose.load([file], "st", environment=environment)
+        compose.attach_local_files(project, lambda _name: deployed)
+        return compose.convert(project).warnings
+
+    return convert
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        "expose: [80]",
+        "attach: false",
+        "develop: {watch: []}",
+        "container_name: shop-web",
+        "links: [web]",
+        "pull_policy: daily",
+        "profiles: [tools]}\n  db: {image: db",
+        "environment: [DEBUG]",
+        "ports: [{target: 80, name: http}]",
+        "ports: ['127.0.0.1:8080:80']",
+        "ports: ['127.0.0.1::80']",
+        "depends_on: {db: {restart: true}}}\n  db: {image: db",
+        "restart: always, deploy: {restart_policy: {condition: any}}",
+        "volumes: ['./rows:/data']",
+        "volumes: ['./conf:/conf:ro']",
+        "volumes: ['/etc/localtime:/etc/localtime:ro,z']",
+        "volumes: ['/etc/localtime:/etc/localtime:cached']",
+        "volumes: ['./cache.conf:/etc/nginx/conf.d/default.conf']",
+        "volumes: ['./init.sql:/init.sql']",
+        "volumes: ['./Caddyfile:/etc/caddy/Caddyfile']",
+    ],
+)
+def test_a_key_without_consequence_is_harmless(convert, keys):
+    assert [notice.is_harmless for notice in convert(keys)] == [True]
+
+
+@pytest.mark.parametrize(
+    "rest",
+    [
+        "name: shop",
+        "networks: {default: {driver: bridge}}",
+        "networks: {unused: {}}",
+        "volumes: {unused: {}}",
+    ],
+)
+def test_a_section_without_consequence_is_harmless(convert, rest):
+    assert [notice.is_harmless for notice in convert(rest=rest)] == [True]
+
+
+def test_the_files_of_a_development_machine_are_harmless(convert, tmp_path):
+    (tmp_path / "compose.override.yaml").write_text("services: {}")
+
+    notices = [*convert(), *convert(COMPOSE_FILE="compose.yaml:other.yaml")]
+
+    assert [notice.is_harmless for notice in notices] == [True, True]
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        "privileged: true",
+        "network_mode: host",
+        "shm_size: 1g",
+        "devices: [/dev/fuse]",
+        "pull_policy: never",
+        "environment: {A: '${UNSET}'}",
+        "ports: ['10.0.0.4:8080:80']",
+        "tmpfs: '/scratch:uid=1000'",
+        "volumes: ['./cache.conf:/etc/cache.conf']",
+    ],
+)
+def test_a_key_with_a_possible_consequence_is_a_warning(convert, keys):
+    assert [notice.is_harmless for notice in convert(keys)] == [False]
+
+
+@pytest.mark.parametrize(
+    ("keys", "db"),
+    [
+        ("environment: {HOST: shop-db}", "container_name: shop-db"),
+        ("links: ['db:shop-db']", "init: true"),
+    ],
+)
+def test_a_name_in_use_is_a_warning_until_it_is_an_alias(convert, keys, db):
+    alias = "networks: {default: {aliases: [shop-db]}}"
+
+    (before,) = convert(keys, f"  db: {{image: db, {db}}}")
+    (after,) = convert(keys, f"  db: {{image: db, {db}, {alias}}}")
+
+    assert [before.is_harmless, after.is_harmless] == [False, True]
+    assert before.reason == (
+        "has no effect, so connections to a name that is in use fail; "
+        "add shop-db to the aliases under the networks of db"
+    )
+
+
+def test_a_data_folder_that_replaces_a_deployed_mount_is_a_warning(convert):
+    container = {"Mounts": [{"Type": "tmpfs", "Target": "/data"}]}
+    running = {"TaskTemplate": {"ContainerSpec": container}}
+
+    (notice,) = convert("volumes: ['./rows:/data']", deployed=[running])
+
+    assert not notice.is_harmless
+
+
+def test_all_unset_variables_share_one_warning(convert):
+    (notice,) = convert("user: $ONE", "  db: {image: db, command: $TWO $ONE $THREE}")
+
+    assert notice.reason == (
+        "uses the variable ONE, which is not set. "
+        "Other variables that are not set: THREE, TWO"
+    )
+
+
+def test_limited_restarts_of_a_server_are_a_warning(convert):
+    policy = "{condition: any, max_attempts: 3}"
+
+    (notice,) = convert(f"ports: ['80:80'], deploy: {{restart_policy: {policy}}}")
+
+    assert (notice.key, notice.is_harmless) == (
+        "deploy.restart_policy.max_attempts",
+        False,
+    )
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        "ports: ['80:80'], deploy: {restart_policy: {max_attempts: 3, window: 2m}}",
+        "deploy: {mode: replicated-job, restart_policy: {max_attempts: 3}}",
+    ],
+)
+def test_limited_restarts_within_a_window_or_of_a_job_have_no_notice(convert, keys):
+    assert convert(keys) == []
