@@ -2,7 +2,7 @@
 
 import contextlib
 import pathlib
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 import yaml
@@ -47,6 +47,15 @@ def list_declared(project: Mapping[str, Any]) -> dict[str, Any]:
             # The project's own settings have a default; other settings have a value.
             declared[name] = entry.get("value", entry.get("default"))
     return declared
+
+
+def group_applications(entries: Iterable[str]) -> dict[str, list[str]]:
+    """Return each application's compose files, given the entries of `applications`."""
+    files: dict[str, list[str]] = {}
+    for entry in entries:
+        name, path = entry.split("=", 1)
+        files.setdefault(name, []).append(path)
+    return files
 
 
 def decrypt_setting(key: str, value: Any) -> Any:

@@ -122,8 +122,13 @@ class ClusterArgs(ClusterInputs, compose_stack.ImageInputs):
 
     access_options: options.AccessOptions
     """How operators reach the hosts, and from which networks."""
-    applications: NotRequired[Mapping[str, str]]
-    """The path of each application's compose file, by application name; default none."""
+    applications: NotRequired[
+        Mapping[str, Annotated[str | Sequence[str], validators.paths]]
+    ]
+    """The path of each application's compose file, by application name; default none.
+
+    A list of paths is merged in order, as with `docker compose -f`.
+    """
     hosts: NotRequired[Sequence[plans.HostPlan]]
     """The hosts to create; default one manager, which also runs the services.
 

@@ -7,7 +7,7 @@ reads them from its inputs. Both use camelCase keys: `host_image` becomes `hostI
 import abc
 import dataclasses
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated
 
 import pulumi
@@ -50,8 +50,8 @@ class CommonOptions(inputs.Options, abc.ABC):
 
     @property
     @abc.abstractmethod
-    def compose_files(self) -> dict[str, str]:
-        """The path of each application's compose file, by application name."""
+    def compose_files(self) -> Mapping[str, str | Sequence[str]]:
+        """The path or paths of each application's compose files, by application name."""
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
         """Report a conflict if `registry_server` has no credentials or is Docker Hub."""

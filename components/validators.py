@@ -267,6 +267,13 @@ def application(text: str) -> str | None:
     return None
 
 
+def paths(value: object) -> str | None:
+    """Require a path, or a list of one or more paths."""
+    items = value if isinstance(value, list | tuple) and value else [value]
+    is_valid = all(isinstance(item, str) for item in items)
+    return None if is_valid else "a path or a list of paths, as strings"
+
+
 def variable_value(value: object) -> str | None:
     """Require a variable value that Pulumi passes to the compose file unchanged.
 

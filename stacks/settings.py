@@ -48,7 +48,8 @@ class StackOptions(cluster_settings.CommonOptions):
     applications: tuple[Annotated[str, validators.application], ...]
     """The applications to deploy, each as name=path of its compose file.
 
-    Paths are relative to the project.
+    Paths are relative to the project. To merge several files, as `docker compose -f` does,
+    repeat the name.
     """
     images_from: Annotated[str, validators.stack] = ""
     """Another stack to copy images from, such as test; empty to build the images.
@@ -69,16 +70,16 @@ class StackOptions(cluster_settings.CommonOptions):
     """
 
     @property
-    def compose_files(self) -> dict[str, str]:
-        """The path of each application's compose file, by application name."""
-        return dict(text.split("=", 1) for text in self.applications)
+    def compose_files(self) -> Mapping[str, str | Sequence[str]]:
+        """The path or paths of each application's compose files, by application name."""
+        files = pulumi_files.group_applications(self.applications)
+        return {name: paths if paths[1:] else paths[0] for name, paths in files.items()}
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
-        """Report duplicate application names, and an invalid `images_from` or registry server."""
-        applications = [text.split("=", 1)[0] for text in self.applications]
-        if len(set(applications)) < len(applications):
-            expected = "a list without repeated names"
-            yield inputs.Conflict("applications", expected, applications)
+        """Report duplicate compose files, and an invalid `images_from` or registry server."""
+        if len(set(self.applications)) < len(self.applications):
+            expected = "a list without repeated entries"
+            yield inputs.Conflict("applications", expected, list(self.applications))
         if self.images_from == pulumi.get_stack():
             expected = "another stack, or empty to build the images"
             yield inputs.Conflict("images_from", expected, self.images_from)

@@ -3,7 +3,7 @@
 import json
 import os
 import pathlib
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from azure_swarm import compose, operate, pulumi_files
@@ -69,10 +69,15 @@ def write(
 
 def list_uses(stack: Stack, stored: env_sources.StoredFiles) -> list[env_sources.Use]:
     """List how a stack's compose files use env files. Raise a `ComposeError`."""
+    # Imported here because every command would wait for Pulumi's SDK.
+    from azure_swarm.operate import program_values
+
     folder = stack.project.folder
+    passed = program_values.read(folder, stack.name, stack.settings).plain_variables
     uses = []
-    for name, path in settings_files.list_applications(stack.name, folder).items():
-        uses += _load(name, folder / path, stack.settings, stored).env_uses
+    for name, paths in settings_files.list_compose_files(stack.name, folder).items():
+        files = [folder / path for path in paths]
+        uses += _load(name, files, stack.settings, passed, stored).env_uses
     for use in uses:
         use.file = env_sources.normalize(use.file)
     return uses
@@ -80,14 +85,15 @@ def list_uses(stack: Stack, stored: env_sources.StoredFiles) -> list[env_sources
 
 def _load(
     name: str,
-    file: pathlib.Path,
+    files: Sequence[pathlib.Path],
     settings: Mapping[str, Any],
+    passed: Mapping[str, str | int],
     stored: env_sources.StoredFiles,
 ) -> compose.Project:
-    """Load a compose file, even if required variables or env files are missing."""
+    """Load an application, even if required variables or env files are missing."""
     given = pulumi_files.decrypt(settings_files.parse(settings["variables"]))
     # With Pulumi ESC, one secret variable hides the whole setting.
-    entries = given.items() if isinstance(given, dict) else ()
+    entries = [*(given.items() if isinstance(given, dict) else ()), *passed.items()]
     variables = {key: scalars.format_scalar(value) for key, value in entries}
     invented = stand_ins.StandIns()
     absent: list[str] = []
@@ -95,7 +101,7 @@ def _load(
         variables[env_files.ABSENT] = "\n".join(absent)
         try:
             return compose.load(
-                [file],
+                files,
                 name,
                 environment=invented.variables | variables,
                 allow_outside=str(settings["composeAllowOutside"]).lower() == "true",

@@ -154,13 +154,18 @@ def _is_encrypted(value: Any) -> bool:
     return "secure" in value or all(map(_is_encrypted, value.values()))
 
 
-def list_applications(stack: str, folder: pathlib.Path) -> dict[str, str]:
+def list_compose_files(stack: str, folder: pathlib.Path) -> dict[str, list[str]]:
     """Return a stack's compose files by application, or an empty dict for invalid settings."""
     try:
         entries = parse(read_all(stack, folder).get("applications", []))
-        return dict(entry.split("=", 1) for entry in entries)
+        return pulumi_files.group_applications(entries)
     except (AttributeError, TypeError, ValueError, operate.ToolError):
         return {}
+
+
+def list_applications(stack: str, folder: pathlib.Path) -> dict[str, str]:
+    """Return the first compose file of each application of a stack."""
+    return {name: paths[0] for name, paths in list_compose_files(stack, folder).items()}
 
 
 def find_subscription(stack: str, folder: pathlib.Path) -> str | None:

@@ -28,7 +28,7 @@ from azure_swarm.components.swarm import (
 from azure_swarm.components.swarm.branches import checks, isolation, program
 from azure_swarm.compose import scalars
 from azure_swarm.engine_api import ApiObject, NodeFacts, platforms
-from azure_swarm.operate import env_settings, settings_files, terminal
+from azure_swarm.operate import env_settings, program_values, settings_files, terminal
 from azure_swarm.operate.access import forwarding
 from azure_swarm.operate.health.site_probes import CERTIFICATES
 from azure_swarm.operate.stack import state
@@ -81,7 +81,17 @@ class Checkout:
     def read(self, name: str, nodes: Sequence[ApiObject]) -> isolation.Branch:
         """Load the compose files as a preview environment, or raise a `ToolError` if invalid."""
         folder = self._stack.project.folder
-        files = settings_files.list_applications(self._stack.name, folder)
+        listed = settings_files.list_compose_files(self._stack.name, folder)
+        files = {}
+        for application, paths in listed.items():
+            files[application] = [os.path.abspath(folder / path) for path in paths]
+        passed = program_values.read(folder, self._stack.name, self._settings)
+        if outputs := passed.list_outputs():
+            raise operate.ToolError(
+                "A preview environment cannot use the outputs that the program passes to "
+                f"stacks.main(): {', '.join(outputs)}. Choose a stack for which the program "
+                "passes only plain values."
+            )
         (served,) = state.list_ours(self._stack.export, "Sites")
         engines = [NodeFacts(node).engine_version for node in nodes]
         rules = self._stack.defaults
@@ -89,9 +99,9 @@ class Checkout:
         try:
             branch = isolation.read(
                 name,
-                {key: os.path.abspath(folder / file) for key, file in files.items()},
-                variables=self._read_map("variables"),
-                secrets=self._read_map("secrets"),
+                files,
+                variables={**self._read_map("variables"), **passed.variables},
+                secrets={**self._read_map("secrets"), **passed.plain_secrets},
                 allow_outside=bool(self._read("composeAllowOutside")),
                 exposed=served.get("outputs", {}).get("exposed", ()),
                 trusted_proxies=self._read("trustedProxies") or (),

@@ -126,21 +126,24 @@ def read_written_images(stack: Stack) -> dict[str, str]:
     # Imported here because every command would wait for Pulumi's SDK.
     from azure_swarm.components import inputs
     from azure_swarm.components.swarm import compose_stack, secret_values
+    from azure_swarm.operate import program_values
 
     settings = stack.settings
     allow_outside = str(settings["composeAllowOutside"]).lower() == "true"
     variables = settings_files.parse(settings["variables"])
-    environment = secret_values.make_environment(pulumi_files.decrypt(variables or {}))
-    files = settings_files.list_applications(stack.name, stack.project.folder)
+    passed = program_values.read(stack.project.folder, stack.name, settings)
+    variables = {**pulumi_files.decrypt(variables or {}), **passed.variables}
+    environment = secret_values.make_environment(variables)
+    files = settings_files.list_compose_files(stack.name, stack.project.folder)
     stored = env_settings.read_if_set(stack)
 
     written = {}
-    for name, file in files.items():
+    for name, paths in files.items():
         # Not converted, since the files of secrets need not be here.
         try:
             project = compose_stack.load_project(
                 name,
-                [file],
+                paths,
                 environment,
                 allow_outside=allow_outside,
                 stored=stored,

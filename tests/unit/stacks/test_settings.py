@@ -331,8 +331,8 @@ def test_every_setting_has_a_type_a_description_and_a_default(key):
         ),
         (
             "applications",
-            ["shop=Pulumi.yaml", "shop=Pulumi.dev.yaml"],
-            "applications must be a list without repeated names; got ['shop', 'shop'].",
+            ["shop=Pulumi.yaml", "shop=Pulumi.yaml"],
+            "applications must be a list without repeated entries; got ['shop=Pulumi.yaml', 'shop=Pulumi.yaml'].",
         ),
     ],
 )
