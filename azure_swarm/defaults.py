@@ -29,6 +29,11 @@ class Defaults:
         return self.version >= 2
 
     @property
+    def starts_web_first(self) -> bool:
+        """True if an update starts a stateless web service's new task before the old one stops."""
+        return self.version >= 2
+
+    @property
     def overrides_env_files(self) -> bool:
         """True if the setting `variables` overrides the entries of an `env_file`."""
         return self.version >= 2

@@ -1,16 +1,29 @@
-"""Finds the base image and the `VOLUME` paths of a build, without building it."""
+"""Finds the base image, volumes, health check and files of a build, without building it."""
 
+import contextlib
 import dataclasses
+import fnmatch
 import json
+import os
+import pathlib
 import posixpath
 import re
 import shlex
 from collections.abc import Iterator, Mapping
+from typing import NamedTuple
 
 from azure_swarm.compose import conversion
 
 _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?-([^}$]*))?\})")
+_FLAGS = re.compile(r"^(--\S+\s+)+")
 _HEREDOC = re.compile(r"""\s<<-?["']?([A-Za-z_]\w*)""")
+
+
+class Copy(NamedTuple):
+    """A path or pattern in the build context, and its path in the image."""
+
+    source: pathlib.PurePosixPath
+    target: pathlib.PurePosixPath
 
 
 @dataclasses.dataclass
@@ -23,17 +36,44 @@ class Stage:
     variables: dict[str, str] = dataclasses.field(default_factory=dict)
     is_complete: bool = True
     """False if the base image or a path depends on something outside the Dockerfile."""
+    has_health_check: bool = False
+    """True if the Dockerfile has a `HEALTHCHECK`. That of the base image is unknown."""
+    command: str = ""
+    """The arguments of the last `CMD`, as written."""
+    workdir: str = "."
+    """The working directory. It is relative while it depends on the base image."""
+    copies: tuple[Copy, ...] = ()
+    """The paths of the build context that reach this stage, also through other stages."""
+
+
+def read_text(build: conversion.Build) -> str:
+    """Return the text of a build's Dockerfile, or raise an `OSError`."""
+    file = build.context / build.dockerfile
+    return build.dockerfile_inline or file.read_text("utf-8-sig", errors="replace")
 
 
 def read_stage(build: conversion.Build) -> Stage:
     """Return the stage that becomes a build's image."""
     try:
-        file = build.context / build.dockerfile
-        text = build.dockerfile_inline or file.read_text("utf-8-sig", errors="replace")
-        return _find_stage(text, build)
+        return _find_stage(read_text(build), build)
     except (OSError, ValueError, IndexError):
         # The builder reports an invalid Dockerfile.
         return Stage(is_complete=False)
+
+
+def names_source(build: conversion.Build, path: str) -> bool:
+    """True if a `COPY` or `ADD` in any stage names a path of the context, or a pattern for it."""
+    with contextlib.suppress(OSError, ValueError, IndexError):
+        for keyword, arguments in _list_instructions(read_text(build)):
+            if keyword not in ("COPY", "ADD") or "--from=" in arguments:
+                continue
+            *sources, _ = _split_paths(_FLAGS.sub("", arguments), Stage())
+            patterns = {
+                posixpath.normpath(source).lstrip("/") for source in sources
+            } - {"*"}
+            if any(fnmatch.fnmatch(path, pattern) for pattern in patterns):
+                return True
+    return False
 
 
 def _find_stage(text: str, build: conversion.Build) -> Stage:
@@ -61,14 +101,68 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
         elif keyword == "ENV":
             stage.variables |= _read_environment(arguments, stage.variables)
         elif keyword == "VOLUME":
-            words = (
-                json.loads(arguments) if arguments[0] == "[" else shlex.split(arguments)
-            )
-            paths = [_expand(str(word), stage.variables) for word in words]
+            paths = _split_paths(arguments, stage)
             known = [path for path in paths if path.startswith("/") and "$" not in path]
             stage.volumes |= set(map(posixpath.normpath, known))
             stage.is_complete &= known == paths
+        elif keyword == "HEALTHCHECK":
+            stage.has_health_check = arguments.upper() != "NONE"
+        elif keyword == "CMD":
+            stage.command = arguments
+        elif keyword == "WORKDIR":
+            folder = _expand(arguments.strip("\"'"), stage.variables)
+            stage.workdir = posixpath.join(stage.workdir, folder)
+        elif keyword in ("COPY", "ADD"):
+            # The builder accepts quotes that a shell does not.
+            with contextlib.suppress(ValueError):
+                stage.copies += tuple(_list_copies(arguments, stage, stages, build))
     return stages.get(build.target.lower(), stage)
+
+
+def _split_paths(arguments: str, stage: Stage) -> list[str]:
+    """Return the paths of an instruction, which may be written as a JSON list."""
+    words = json.loads(arguments) if arguments[:1] == "[" else shlex.split(arguments)
+    return [_expand(str(word), stage.variables) for word in words]
+
+
+def _list_copies(
+    arguments: str,
+    stage: Stage,
+    stages: Mapping[str, Stage],
+    build: conversion.Build,
+) -> Iterator[Copy]:
+    """List the paths of the build context that a `COPY` or `ADD` brings into a stage."""
+    *sources, destination = _split_paths(_FLAGS.sub("", arguments), stage)
+    target = _normalize(posixpath.join(stage.workdir, destination))
+    origin = re.search(r"--from=(\S+)", arguments)
+    for source in map(_normalize, sources):
+        if origin:
+            copies = stages.get(origin[1].lower(), Stage()).copies
+            yield from _follow(copies, "/" / source, target)
+            continue
+        source = source.relative_to(source.anchor)
+        is_into_folder = destination.endswith(("/", "."))
+        if is_into_folder and not os.path.isdir(build.context / source):
+            yield Copy(source, target / source.name)
+        else:
+            yield Copy(source, target)
+
+
+def _follow(
+    copies: tuple[Copy, ...],
+    source: pathlib.PurePosixPath,
+    target: pathlib.PurePosixPath,
+) -> Iterator[Copy]:
+    """List another stage's copies that a `COPY --from` moves from `source` to `target`."""
+    for copy in copies:
+        if copy.target.is_relative_to(source):
+            yield Copy(copy.source, target / copy.target.relative_to(source))
+        elif source.is_relative_to(copy.target):
+            yield Copy(copy.source / source.relative_to(copy.target), target)
+
+
+def _normalize(path: str) -> pathlib.PurePosixPath:
+    return pathlib.PurePosixPath(posixpath.normpath(path))
 
 
 def _read_environment(arguments: str, variables: Mapping[str, str]) -> dict[str, str]:

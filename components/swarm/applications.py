@@ -20,6 +20,7 @@ from azure_swarm.components.swarm import (
     secret_values,
     storage,
     untracked_files,
+    update_order,
     volume_disk,
 )
 from azure_swarm.components.swarm.sites import built_in
@@ -117,7 +118,7 @@ class Applications:
 
 
 def read(
-    paths: Mapping[str, str],
+    paths: Mapping[str, str | Sequence[str]],
     plan: Sequence[plans.HostPlan],
     hosts: options.HostOptions,
     *,
@@ -140,7 +141,7 @@ def read(
         for name, path in paths.items():
             project = compose_stack.load_project(
                 name,
-                [path],
+                [path] if isinstance(path, str) else path,
                 environment,
                 allow_outside=allow_outside,
                 secrets=secrets,
@@ -153,6 +154,9 @@ def read(
         applications = _convert(
             projects, plan, hosts, site_options, disk_name, registries
         )
+        if rules.starts_web_first:
+            own = {name: applications.models[name] for name in paths}
+            update_order.start_web_first(own, volume_disk.label_host(applications.plan))
         if env_values.is_deploying_to_azure():
             for warning in untracked_files.check(projects, rules):
                 pulumi.warn(warning)

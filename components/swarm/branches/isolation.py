@@ -13,6 +13,7 @@ from azure_swarm.components.swarm import (
     env_values,
     image_volumes,
     secret_values,
+    update_order,
 )
 from azure_swarm.components.swarm.branches import checks
 from azure_swarm.components.swarm.sites import built_in
@@ -66,7 +67,7 @@ def make_volume_prefix(branch: str) -> str:
 
 def read(
     name: str,
-    paths: Mapping[str, str],
+    paths: Mapping[str, str | Sequence[str]],
     *,
     variables: secret_values.Variables,
     secrets: Mapping[str, str],
@@ -95,7 +96,7 @@ def read(
         # Load under the original application name, which the `secrets` setting refers to.
         project = compose_stack.load_project(
             application,
-            [path],
+            [path] if isinstance(path, str) else path,
             environment,
             allow_outside=allow_outside,
             secrets=secrets,
@@ -147,7 +148,10 @@ def read(
             _separate_volumes(spec, name, originals)
         model.warnings.extend(checks.list_stack_calls(project, model, short_names))
         _label(model, name, own_sites)
-    applications.join_proxies({key: file.model for key, file in files.items()}, found)
+    models = {key: file.model for key, file in files.items()}
+    applications.join_proxies(models, found)
+    if rules.starts_web_first:
+        update_order.start_web_first(models, hosts=())
 
     routes = {"http": http, "names": [hosts[host] for host in found.names]}
     for project in projects:
