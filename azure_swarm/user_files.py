@@ -23,12 +23,12 @@ def read(file: pathlib.Path, most: int = _MOST_BYTES) -> bytes:
     """
     is_special = file.exists() and not file.is_file() and not file.is_dir()
     if is_special and file.parent != _PASSED:
-        raise OSError(errno.EINVAL, "Is a pipe or a device")
+        raise OSError(errno.EINVAL, "Is a pipe or a device", str(file))
 
     with file.open("rb") as opened:
         data = opened.read(most + 1)
     if len(data) > most:
-        raise OSError(errno.EFBIG, f"Has more than {most} bytes")
+        raise OSError(errno.EFBIG, f"Has more than {most} bytes", str(file))
     return data
 
 

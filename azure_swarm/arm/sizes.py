@@ -94,6 +94,13 @@ def find_capacity(size: str) -> Capacity | None:
     return None
 
 
+def get_family(size: str) -> str:
+    """Return the family whose vCPU quota a size uses, such as Dasv5 for Standard_D2as_v5."""
+    family = re.sub(r"^Standard_|(?<=[A-Z])\d+|_", "", size)
+    # B sizes with less memory (the letters l and t) share the quota of the other B sizes.
+    return re.sub("[lt]", "", family) if family.startswith("B") else family
+
+
 def get_base_share(size: str) -> float:
     """Return the share of its processors that a size can use all the time."""
     for name, share in _BASE_SHARES:

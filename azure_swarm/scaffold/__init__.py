@@ -2,13 +2,21 @@
 
 The tests of such projects call the two functions here. The modules are not public:
 
-project  leads, and writes the files of `templates`
-choices  finds the compose file, the name and the region
-pins     pins azure-swarm to the version that runs
-shapes   chooses the hosts and the public ports
-ignores  keeps private files out of git and images
-trial    runs a project against mocks, also if secrets, variables and env files are missing
-review   says what a project costs, and what would lose requests or data
+project        leads, and writes the files
+compose_files  finds the compose files, and chooses those to deploy
+choices        chooses the name and the region, and asks questions
+draft          tries the application with its override file before anything is written
+adaptation     decides the override file's entries, with `kinds`, `mounts` and `images`
+suggestions    finds the remaining risks, and the lines that the team may enable
+override       formats the override file
+ports          chooses the public ports
+shapes         chooses the hosts
+stack_files    fills in the files of `templates`
+pins           pins azure-swarm to the version that runs
+ignores        keeps private files out of git and images
+trial          reads a project even if secrets, variables and env files are missing
+review         runs a project against mocks, and reports its cost and missing values
+workflow       writes the GitHub workflow
 """
 
 import pathlib

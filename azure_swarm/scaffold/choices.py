@@ -1,18 +1,17 @@
-"""The compose file, the name and the region of a new project."""
+"""Chooses the name and the region of a new project, and asks yes-or-no questions."""
 
 import difflib
 import pathlib
 import re
 import sys
 import unicodedata
+from collections.abc import Callable
 
 import yaml
 
 from azure_swarm import compose, hints, operate
 from azure_swarm.compose import loader
 
-# In the order of Docker Compose.
-_FILES = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml")
 _LONGEST_NAME = 31
 # Providers read the settings under their names, and the last two are our applications.
 _RESERVED = ("azure-native", "docker", "pulumi", "swarm", "monitoring", "sites")
@@ -20,18 +19,30 @@ CLOSED_REGION = "westeurope"
 """Azure accepts no new customers there."""
 
 
-def find_compose_file(start: pathlib.Path) -> pathlib.Path:
-    """Return the nearest compose file in or above a folder, within its repository."""
-    for folder in (start, *start.parents):
-        for name in _FILES:
-            if (folder / name).is_file():
-                return folder / name
-        if (folder / ".git").exists():
+Ask = Callable[[str, bool], bool]
+"""Answers a yes-or-no question, given the safe answer."""
+
+
+def ask_on_terminal(question: str, safe: bool) -> bool:
+    """Ask the user if there is a terminal. Without one, or without an answer, return `safe`."""
+    while sys.stdin.isatty():
+        print(
+            f"{question} [{'Y/n' if safe else 'y/N'}] ",
+            end="",
+            file=sys.stderr,
+            flush=True,
+        )
+        answer = sys.stdin.readline().strip().lower()
+        if not answer:
             break
-    raise operate.ToolError(
-        f"{start} must have one of {', '.join(_FILES)}; "
-        f"name another compose file with {hints.current().option('FILE')}."
-    )
+        if answer in ("y", "yes", "n", "no"):
+            return answer.startswith("y")
+    return safe
+
+
+def assume_safe(_question: str, safe: bool) -> bool:
+    """Return the safe answer without asking."""
+    return safe
 
 
 def choose_name(given: str, file: pathlib.Path, folder: pathlib.Path) -> str:

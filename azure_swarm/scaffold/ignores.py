@@ -6,10 +6,19 @@ import subprocess
 from collections.abc import Iterable, Sequence
 
 from azure_swarm import compose, operate, user_files
-from azure_swarm.compose import dockerignore
+from azure_swarm.compose import dockerfiles, dockerignore
+from azure_swarm.scaffold import images
 
 Lines = dict[pathlib.Path, list[str]]
 """The lines that files lack."""
+_LOCAL = (
+    ".venv",
+    ".dockerfiles",
+    ".sandbox",
+    ".pulumi",
+    ".pytest_cache",
+    "__pycache__",
+)
 
 
 def ask_git(folder: pathlib.Path, *arguments: str) -> str:
@@ -32,6 +41,25 @@ def list_private(project: compose.Project) -> list[pathlib.Path]:
     return sorted({file.resolve() for file in files if file.suffix != ".example"})
 
 
+def plan(project: compose.Project, target: pathlib.Path, own: Iterable[str]) -> Lines:
+    """Return the missing lines of all ignore files. `own` names our files in `target`."""
+    private = list_private(project)
+    paths = [target / name for name in (*own, *_LOCAL, ".gitignore")]
+    # A build may need the team's other files in the folder.
+    is_shared = not set(target.glob("*")) <= set(paths)
+    return {
+        **plan_images(project, [*(paths if is_shared else [target]), *private]),
+        **plan_git(target.parent, private),
+        **plan_lines(target / ".gitignore", _LOCAL),
+    }
+
+
+def list_tracked(project: compose.Project, folder: pathlib.Path) -> list[str]:
+    """List the private files that git tracks, relative to a folder."""
+    paths = [os.path.relpath(file, folder) for file in list_private(project)]
+    return [path for path in paths if ask_git(folder, "ls-files", "--", path)]
+
+
 def plan_images(project: compose.Project, paths: Sequence[pathlib.Path]) -> Lines:
     """Return the lines that keep paths, and git's history, from every build."""
     lines = {}
@@ -43,9 +71,29 @@ def plan_images(project: compose.Project, paths: Sequence[pathlib.Path]) -> Line
         _read_lines(file)
         ignored = dockerignore.Ignored(file)
         lines[file] = [
-            dockerignore.escape(path) for path in inside if path not in ignored
+            dockerignore.escape(path)
+            for path in inside
+            if path not in ignored and not _is_wanted(project, context, file, path)
         ]
     return lines
+
+
+def _is_wanted(
+    project: compose.Project, context: pathlib.Path, file: pathlib.Path, path: str
+) -> bool:
+    """True if a build may need a private file, so that excluding the file could break it."""
+    exceptions = {line.strip() for line in _read_lines(file)} & {
+        f"!{path}",
+        f"!/{path}",
+    }
+    # Symfony and Vite read a committed .env, which `COPY . .` brings along.
+    is_committed = path == ".env" and ask_git(context, "ls-files", "--", path)
+    builds = [images.find_build(project, name) for name in project.services]
+    is_copied = any(
+        build.context == context and dockerfiles.names_source(build, path)
+        for build in filter(None, builds)
+    )
+    return bool(exceptions or is_committed or is_copied)
 
 
 def plan_git(root: pathlib.Path, private: Sequence[pathlib.Path]) -> Lines:

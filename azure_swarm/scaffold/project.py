@@ -2,46 +2,46 @@
 
 import contextlib
 import dataclasses
-import importlib.metadata
 import json
 import os
 import pathlib
 import shlex
-import string
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 import yaml
 
-from azure_swarm import compose, operate
+from azure_swarm import compose, hints, operate, pulumi_files
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm import port_lists
-from azure_swarm.compose import sections
 from azure_swarm.engine_api import homes
 from azure_swarm.operate import projects, settings_files
-from azure_swarm.scaffold import choices, ignores, pins, review, shapes, trial, workflow
+from azure_swarm.scaffold import (
+    choices,
+    compose_files,
+    draft,
+    ignores,
+    override,
+    pins,
+    ports,
+    review,
+    stack_files,
+    trial,
+    workflow,
+)
 
-_TEMPLATES = pathlib.Path(__file__).with_name("templates")
-_STACKS = ("dev", "test", "prod")
+_PROD = "Pulumi.prod.yaml"
+_SMALL_PROD = "Pulumi.small.yaml"
 _PROGRAM = ("__main__.py", "pytest.ini", "requirements.txt", "test_stacks.py")
 # By Pulumi.yaml, the next run knows the folder as ours. So it comes first.
-_FILES = (projects.FILE, *(f"Pulumi.{stack}.yaml" for stack in _STACKS), *_PROGRAM)
-_UNFINISHED = ".unfinished"
-_LOCAL = (
-    ".venv",
-    ".dockerfiles",
-    ".sandbox",
-    ".pulumi",
-    ".pytest_cache",
-    "__pycache__",
+_FILES = (
+    projects.FILE,
+    override.FILE,
+    *(f"Pulumi.{stack}.yaml" for stack in stack_files.STACKS),
+    *_PROGRAM,
 )
-_PACKAGES = ("pulumi", "pulumi-azure-native", "pulumi-docker")
-_OUTSIDE = """\
-  composeAllowOutside:
-    description: Whether paths in the compose file may lead out of its folder.
-    default: true
-"""
+_UNFINISHED = ".unfinished"
 
 
 @dataclasses.dataclass
@@ -50,14 +50,25 @@ class Report:
 
     name: str
     location: str
+    files: list[str] = dataclasses.field(default_factory=list)
+    """The application's compose files, in the order in which they are merged."""
+    other_files: list[str] = dataclasses.field(default_factory=list)
     created: list[str] = dataclasses.field(default_factory=list)
     kept: list[str] = dataclasses.field(default_factory=list)
     appended: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    adaptations: list[str] = dataclasses.field(default_factory=list)
+    """What a new override file changes."""
+    proposal: str = ""
+    """The lines that an existing project's override file is missing."""
     public_ports: list[int | str] = dataclasses.field(default_factory=list)
+    entry_points: list[str] = dataclasses.field(default_factory=list)
     closed_ports: list[str] = dataclasses.field(default_factory=list)
     stacks: dict[str, dict[str, Any]] = dataclasses.field(default_factory=dict)
+    small_prod: dict[str, Any] = dataclasses.field(default_factory=dict)
+    """The cost of the one-host prod, if a new project has the larger prod."""
     backed_up: list[str] = dataclasses.field(default_factory=list)
     warnings: list[str] = dataclasses.field(default_factory=list)
+    harmless_notices: int = 0
     missing: list[str] = dataclasses.field(default_factory=list)
     ci_commands: list[str] = dataclasses.field(default_factory=list)
 
@@ -75,90 +86,303 @@ def _raise_tool_errors() -> Iterator[None]:
 @_raise_tool_errors()
 def create(
     folder: pathlib.Path,
-    file: str = "",
+    file: str | Sequence[str] = "",
     name: str = "",
     location: str = "",
     pin: str = "",
     ci: str = "",
+    prod: str = "",
 ) -> Report:
-    """Write what the project lacks. `folder` is the working one. Raise a `ToolError`."""
+    """Write the project's missing files. `folder` is the working one. Raise a `ToolError`."""
+    if prod not in ("", stack_files.SMALL):
+        raise operate.OptionError("PROD", stack_files.SMALL, prod)
     folder = folder.resolve()
-    source = folder / file
-    root = folder
-    if not file and not (folder / projects.FOLDER / projects.FILE).exists():
-        source = choices.find_compose_file(folder)
-        root = source.parent
-    target = root / projects.FOLDER
+    paths = [file] if isinstance(file, str) else file
+    given = [folder / path for path in dict.fromkeys(paths) if path]
+    root = folder if given else compose_files.find_root(folder)
+    planned = workflow.plan(ci, root / projects.FOLDER) if ci else None
 
-    planned = workflow.plan(ci, target) if ci else None
+    with tempfile.TemporaryDirectory() as scratch:
+        writer = _Writer(folder, root / projects.FOLDER, pathlib.Path(scratch))
+        writer.choose_application(given, name, location)
+        with writer.name_compose_files():
+            writer.plan(pin, prod)
+        writer.write_project()
+        if planned:
+            writer.write(*planned)
+            report = writer.report
+            report.ci_commands = workflow.list_commands(report.name, report.location)
+        writer.review()
+    return writer.report
 
-    if is_kept := _has_project(target):
-        settings = trial.read_settings(target, "dev")
-        report = Report(projects.Project(target).name, settings.get("location", ""))
-        if file or name or location:
-            report.warnings.append(
-                f"Name, region and compose file are those of {projects.FILE}, which is kept."
-            )
-    else:
-        report = Report(
-            choices.choose_name(name, source, root), choices.choose_region(location)
-        )
-        entry = f"{report.name}={os.path.relpath(source, target)}"
-        settings = {"applications": [entry], "location": report.location}
-        if report.location == choices.CLOSED_REGION:
-            report.warnings.append(
+
+class _Writer:
+    """One run of `init`. Call its methods in the order of their definitions."""
+
+    report: Report
+    _settings: dict[str, Any]
+    _files: list[pathlib.Path]
+    _draft: draft.Draft
+    _texts: dict[str, str]
+
+    def __init__(
+        self, folder: pathlib.Path, target: pathlib.Path, scratch: pathlib.Path
+    ) -> None:
+        self._folder = folder
+        self._target = target
+        self._scratch = scratch
+        self._override = target / override.FILE
+        self._is_new = not _has_project(target)
+        self._ask = choices.ask_on_terminal if self._is_new else choices.assume_safe
+
+    def choose_application(
+        self, given: Sequence[pathlib.Path], name: str, location: str
+    ) -> None:
+        """Choose the compose files, name and region, or read them from the existing project."""
+        if self._is_new:
+            self._choose_new(given, name, location)
+        else:
+            self._read_existing()
+            if given or name or location:
+                self.report.warnings.append(
+                    f"Name, region and compose files are those of {projects.FILE}, which is "
+                    "kept. To change the compose files, edit its setting 'applications'."
+                )
+        self.report.files = [self._show(file) for file in self._files]
+        candidates = compose_files.list_candidates(self._target.parent)
+        shown = [self._show(file) for file in candidates]
+        self.report.other_files = [
+            path for path in shown if path not in self.report.files
+        ]
+
+    def _choose_new(
+        self, given: Sequence[pathlib.Path], name: str, location: str
+    ) -> None:
+        root = self._target.parent
+        files = given or compose_files.choose(root, self._ask)
+        name = choices.choose_name(name, files[0], root)
+        self.report = Report(name, choices.choose_region(location))
+        self._files = [*files, self._override]
+        entries = [
+            f"{name}={os.path.relpath(file, self._target)}" for file in self._files
+        ]
+        self._settings = {"applications": entries, "location": self.report.location}
+        if self.report.location == choices.CLOSED_REGION:
+            self.report.warnings.append(
                 "West Europe accepts only tenants that have resources there already. "
                 f"If yours has none, change location in {projects.FILE}."
             )
 
-    application = _read_application(target, settings)
-    values = _choose_settings(application, settings, report)
-    values["pin"] = ""
-    if not (target / "requirements.txt").exists():
-        values["pin"], warnings = pins.make_requirement(pin, folder)
-        report.warnings += warnings
-    if not is_kept:
-        elsewhere = {**settings, "applications": [f"{report.name}={source}"]}
+    def _read_existing(self) -> None:
+        """Read the first application of the project."""
+        self._settings = trial.read_settings(self._target, "dev")
+        entries: Any = self._settings.get("applications")
+        is_list = entries and isinstance(entries, list)
+        if not is_list or not all("=" in str(entry) for entry in entries):
+            raise operate.ToolError(
+                f"{self._target / projects.FILE}: applications must be a list such as "
+                f'["app=../compose.yaml"]; got {entries!r}.'
+            )
+        paths, *_ = pulumi_files.group_applications(entries).values()
+        self._files = [
+            pathlib.Path(os.path.normpath(self._target / path)) for path in paths
+        ]
+        location = self._settings.setdefault("location", "")
+        self.report = Report(projects.Project(self._target).name, location)
+
+    @contextlib.contextmanager
+    def name_compose_files(self) -> Iterator[None]:
+        """Add the chosen compose files and the other candidates to an error."""
+        try:
+            yield
+        except (compose.ComposeError, inputs.ComponentError) as error:
+            read = [self._show(file) for file in self._files if file.exists()]
+            lines = [self._shorten_paths(str(error))]
+            if others := self.report.other_files:
+                lines.append(
+                    f"Compose files that were read: {', '.join(read) or 'none'}. Other "
+                    f"candidates: {', '.join(others)}. To choose or merge files, repeat "
+                    f"{hints.current().option('FILE')}."
+                )
+            raise operate.ToolError("\n".join(lines)) from error
+
+    def plan(self, pin: str, prod: str) -> None:
+        """Adapt the application, and make the text of each file."""
+        name = self.report.name
+        application, _, _ = self._settings["applications"][0].partition("=")
+        files = [
+            file for file in self._files if file != self._override or file.exists()
+        ]
+        self._draft = draft.create(
+            application, files, self._settings, self._scratch, self._ask
+        )
+        self.report.warnings += self._draft.warnings
+        self._choose_ports()
+
+        model = self._draft.application.model
+        hosts = stack_files.choose_hosts(name, model, self.report.location)
+        values = stack_files.make_values(name, self._settings, hosts)
+        values["managers"] = "1" if prod else "3"
+        values["entries"] = override.format_entries(self._draft.entries)
+        values["command"] = self._make_compose_command()
+        values["pin"] = ""
+        if not (self._target / "requirements.txt").exists():
+            values["pin"], warnings = pins.make_requirement(pin, self._folder)
+            self.report.warnings += warnings
+
+        self._texts = {file: stack_files.fill(file, values) for file in _FILES}
+        small = stack_files.fill(_SMALL_PROD, values)
+        if prod:
+            self._texts[_PROD] = small
+        if self._override not in self._files:
+            del self._texts[override.FILE]
+        if prod and (self._target / _PROD).exists():
+            self.report.warnings.append(
+                f"{_PROD} is kept. For the small prod, delete it and test_stacks.py, and "
+                "run this command again."
+            )
+        if self._is_new:
+            # This preview also refuses an application that no stack could deploy.
+            cost = self._preview_draft(small)
+            self.report.small_prod = {} if prod else cost
+
+    def _choose_ports(self) -> None:
+        application = self._draft.application
+        model = application.model
+        if "publicPorts" not in self._settings:
+            chosen = ports.choose_public(model, application.variables, self._ask)
+            entries = port_lists.format_list(port.key for port in chosen)
+            self._settings["publicPorts"] = json.loads(entries)
+
+        report = self.report
+        report.public_ports = settings_files.parse(self._settings["publicPorts"])
+        public = port_lists.read_list(report.public_ports)
+        if port_lists.AUTO in report.public_ports:
+            public |= {port.key for port in model.published if not port.is_local}
+        report.entry_points = [
+            ports.describe(port) for port in model.published if port.key in public
+        ]
+        report.closed_ports = list(
+            ports.list_closed(model, application.variables, public)
+        )
+        if not public:
+            report.warnings.append(
+                "No port is open to the internet, because no single service is clearly the "
+                f"website. Publish its port, and list it in publicPorts in {projects.FILE}."
+            )
+
+    def _make_compose_command(self) -> str:
+        paths = [os.path.relpath(file, self._target.parent) for file in self._files]
+        flags = [word for path in paths for word in ("-f", path)]
+        return " ".join(shlex.join(["docker", "compose", *flags, "config"]).split())
+
+    def _preview_draft(self, stack_file: str) -> dict[str, Any]:
+        """Run a stack file against mocks before the project exists, and return its cost."""
+        name = self.report.name
+        config = yaml.safe_load(stack_file)["config"]
+        own = {key.removeprefix(f"{name}:"): value for key, value in config.items()}
+        entries = [f"{name}={file}" for file in self._draft.files]
+        settings = {**self._settings, **own, "applications": entries}
         # The program may write .dockerfiles into its folder.
-        with tempfile.TemporaryDirectory() as scratch:
-            review.preview(pathlib.Path(scratch), report.name, "dev", elsewhere)
+        deployed, _ = review.preview(self._scratch, name, "prod", settings)
+        return review.describe_costs(deployed)
 
-    for ignore_file, lines in _plan_ignores(
-        application.project, target, report
-    ).items():
-        if lines:
-            ignore_file.parent.mkdir(exist_ok=True)
-            ignores.append(ignore_file, lines)
-            report.appended[os.path.relpath(ignore_file, folder)] = lines
-    for path in (target / file_name for file_name in _FILES):
-        template = (_TEMPLATES / f"{path.name}.template").read_text(encoding="utf-8")
-        _write(path, string.Template(template).substitute(values), folder, report)
-    if planned:
-        _write(*planned, folder, report)
-        report.ci_commands = workflow.list_commands(report.name, report.location)
-    report.warnings += review.list_local_files(application.project, folder)
+    def write_project(self) -> None:
+        """Extend the ignore files, and write the project's missing files."""
+        project = self._draft.application.project
+        own = [*_FILES, _UNFINISHED]
+        for file, lines in ignores.plan(project, self._target, own).items():
+            if lines:
+                file.parent.mkdir(exist_ok=True)
+                ignores.append(file, lines)
+                self.report.appended[self._show(file)] = lines
 
-    _review(target, application, report)
-    written = settings["applications"][0].partition("=")[2]
-    shown = os.path.relpath(target / written, folder)
-    report.warnings = [
-        text.replace(written, shown) for text in dict.fromkeys(report.warnings)
-    ]
-    return report
+        entries = self._draft.entries
+        if override.FILE in self._texts and not self._override.exists():
+            self.report.adaptations = list(override.describe(entries))
+        else:
+            self.report.proposal = self._make_proposal()
+        for name, text in self._texts.items():
+            self.write(self._target / name, text)
 
+    def _make_proposal(self) -> str:
+        """Return the entries that an existing project is missing, as YAML with instructions."""
+        is_used = self._override in self._files
+        text = self._override.read_text("utf-8", errors="replace") if is_used else ""
+        entries = override.list_missing(self._draft.entries, text)
+        if not entries:
+            return ""
+        advice = f"# Merge these lines into {self._show(self._override)}."
+        if not is_used:
+            application, _, _ = self._settings["applications"][0].partition("=")
+            advice = (
+                f"# Save these lines as {self._show(self._override)}, and append "
+                f"{application}={override.FILE} to 'applications' in {projects.FILE}."
+            )
+        return f"{advice}\n{override.format_entries(entries)}"
 
-def _write(path: pathlib.Path, text: str, folder: pathlib.Path, report: Report) -> None:
-    """Write a file unless it exists, and report it as seen from `folder`."""
-    shown = os.path.relpath(path, folder)
-    if os.path.lexists(path):
-        report.kept.append(shown)
-        return
-    # A file is there as a whole or not at all, so an interrupted run can be repeated.
-    path.parent.mkdir(parents=True, exist_ok=True)
-    unfinished = path.with_name(_UNFINISHED)
-    unfinished.write_text(f"{text.rstrip()}\n", encoding="utf-8")
-    unfinished.rename(path)
-    report.created.append(shown)
+    def write(self, path: pathlib.Path, text: str) -> None:
+        """Write a file unless it exists."""
+        if os.path.lexists(path):
+            self.report.kept.append(self._show(path))
+            return
+        # A file is there as a whole or not at all, so an interrupted run can be repeated.
+        path.parent.mkdir(parents=True, exist_ok=True)
+        unfinished = path.with_name(_UNFINISHED)
+        unfinished.write_text(f"{text.rstrip()}\n", encoding="utf-8")
+        unfinished.rename(path)
+        self.report.created.append(self._show(path))
+
+    def review(self) -> None:
+        """Run each stack as it is written, and report its price and its risks."""
+        report = self.report
+        application = self._draft.application
+        report.missing = [
+            *review.list_missing(application),
+            *review.list_local_files(application.project, self._folder),
+        ]
+        notices = application.model.warnings
+        report.harmless_notices = sum(notice.is_harmless for notice in notices)
+        if tracked := ignores.list_tracked(application.project, self._folder):
+            report.warnings.append(
+                f"git tracks {', '.join(tracked)}. If there are passwords in it, change "
+                f"them, and run: {shlex.join(['git', 'rm', '--cached', *tracked])}"
+            )
+        for stack in stack_files.STACKS:
+            self._review_stack(stack)
+        report.warnings = list(dict.fromkeys(map(self._shorten_paths, report.warnings)))
+
+    def _review_stack(self, stack: str) -> None:
+        report = self.report
+        try:
+            settings = trial.read_settings(self._target, stack)
+            deployed, warnings = review.preview(
+                self._target, report.name, stack, settings
+            )
+        except (compose.ComposeError, inputs.ComponentError) as error:
+            report.warnings.append(f"Stack {stack} is refused: {error}")
+            return
+        report.stacks[stack] = review.describe_costs(deployed)
+        report.warnings += warnings
+        for service in deployed.all("swarm:index:Service"):
+            spec: Mapping[str, Any] = {
+                "Name": service.inputs["name"],
+                **service.inputs["spec"],
+            }
+            volumes = homes.list_data(spec, homes.Kind.DISK)
+            report.backed_up = sorted({*report.backed_up, *volumes})
+
+    def _shorten_paths(self, text: str) -> str:
+        """Name the compose files in a message as seen from the working folder."""
+        names = {str(self._scratch / override.FILE): self._show(self._override)}
+        for file in self._files:
+            names[str(file)] = names[os.path.relpath(file, self._target)] = self._show(
+                file
+            )
+        return review.replace_paths(text, names)
+
+    def _show(self, path: pathlib.Path) -> str:
+        return os.path.relpath(path, self._folder)
 
 
 def _has_project(target: pathlib.Path) -> bool:
@@ -179,124 +403,3 @@ def _has_project(target: pathlib.Path) -> bool:
     if target.exists() and not target.is_dir():
         raise operate.ToolError(f"{target} must be a folder; rename the file.")
     return False
-
-
-def _read_application(
-    target: pathlib.Path, settings: dict[str, Any]
-) -> trial.Application:
-    """Read the first application. If its paths leave its folder, add the setting for that."""
-    entries = settings.get("applications")
-    if not entries or not isinstance(entries, list):
-        raise operate.ToolError(
-            f"{target / projects.FILE}: applications must be a list such as "
-            f'["app=../compose.yaml"]; got {entries!r}.'
-        )
-    name, _, path = str(entries[0]).partition("=")
-    file = pathlib.Path(os.path.normpath(target / path))
-    try:
-        return trial.read(name, file, settings)
-    except compose.ComposeError as error:
-        if sections.UNLESS_ALLOWED not in error.text:
-            raise
-    settings["composeAllowOutside"] = True
-    return trial.read(name, file, settings)
-
-
-def _choose_settings(
-    application: trial.Application,
-    settings: dict[str, Any],
-    report: Report,
-) -> dict[str, str]:
-    """Return the values for the templates, and add those of dev to `settings`."""
-    model = application.model
-    public = []
-    for port in model.published:
-        spec = model.services[port.service]
-        if reason := shapes.explain_closed(port, spec, application.variables):
-            title = f"{port.published}/{port.protocol} of {port.service}"
-            report.closed_ports.append(f"{title}, since {reason}")
-        else:
-            public.append(port.key)
-    ports = port_lists.format_list(public)
-    report.public_ports = settings.get("publicPorts", json.loads(ports))
-    if report.public_ports != json.loads(ports):
-        # The team has decided otherwise since the first run.
-        report.closed_ports.clear()
-
-    dev = shapes.choose_hosts(report.name, model, 1, shapes.CHEAPEST)
-    test = shapes.choose_hosts(report.name, model, 1, shapes.STEADY)
-    prod = shapes.choose_hosts(report.name, model, 3, shapes.STEADY)
-    if choices.read_regions().get(report.location):
-        prod["zones"] = ["1", "2", "3"]
-    else:
-        prod["availabilitySets"] = True
-    settings |= {"publicPorts": report.public_ports, **dev}
-
-    return {
-        "name": report.name,
-        "location": report.location,
-        "applications": json.dumps(settings["applications"], ensure_ascii=False),
-        "ports": ports,
-        "outside": _OUTSIDE if settings.get("composeAllowOutside") else "",
-        "dev": _format(report.name, dev),
-        "test": _format(report.name, test),
-        "prod": _format(report.name, prod),
-        "packages": "\n".join(
-            f"{name}=={importlib.metadata.version(name)}" for name in _PACKAGES
-        ),
-    }
-
-
-def _format(name: str, settings: Mapping[str, Any]) -> str:
-    """Write settings as Pulumi does. Otherwise the first `up` would change the file."""
-    config = {}
-    for key, value in settings.items():
-        config[f"{name}:{key}"] = json.dumps(value) if isinstance(value, int) else value
-    text = yaml.safe_dump({"config": config}, sort_keys=False)
-    return text.removeprefix("config:\n").replace("\n  - ", "\n    - ").rstrip()
-
-
-def _plan_ignores(
-    project: compose.Project,
-    target: pathlib.Path,
-    report: Report,
-) -> ignores.Lines:
-    """Return the lines that ignore files lack, and warn of private files in git."""
-    private = ignores.list_private(project)
-    for file in private:
-        if ignores.ask_git(target.parent, "ls-files", "--", str(file)):
-            report.warnings.append(
-                f"git tracks {file}. If it has passwords, change them, "
-                f"and run: git rm --cached {shlex.quote(str(file))}"
-            )
-
-    own = [target / name for name in (*_FILES, *_LOCAL, _UNFINISHED, ".gitignore")]
-    # A build may need what the team has in the folder.
-    is_shared = not set(target.glob("*")) <= set(own)
-    return {
-        **ignores.plan_images(project, [*(own if is_shared else [target]), *private]),
-        **ignores.plan_git(target.parent, private),
-        **ignores.plan_lines(target / ".gitignore", _LOCAL),
-    }
-
-
-def _review(
-    target: pathlib.Path, application: trial.Application, report: Report
-) -> None:
-    """Run each stack as it is written, and report its price and its risks."""
-    report.missing = list(review.list_missing(application))
-    for stack in _STACKS:
-        try:
-            settings = trial.read_settings(target, stack)
-            deployed, warnings = review.preview(target, report.name, stack, settings)
-        except (compose.ComposeError, inputs.ComponentError) as error:
-            report.warnings.append(f"Stack {stack} is refused: {error}")
-            continue
-        specs = [
-            {"Name": service.inputs["name"], **service.inputs["spec"]}
-            for service in deployed.all("swarm:index:Service")
-        ]
-        report.stacks[stack] = review.describe_costs(deployed)
-        report.warnings += [*warnings, *review.list_outages(specs)]
-        volumes = [homes.list_data(spec, homes.Kind.DISK) for spec in specs]
-        report.backed_up = sorted(set(report.backed_up).union(*volumes))

@@ -1,21 +1,24 @@
-"""What a project costs, and what in it would lose requests or data."""
+"""Runs a project against mocks, and reports its cost and the values that it is missing."""
 
+import collections
 import contextlib
 import dataclasses
 import logging
 import logging.handlers
 import os
 import pathlib
+import re
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import compose, hints, stacks, testing
-from azure_swarm.arm import costs
+from azure_swarm.arm import costs, sizes
 from azure_swarm.components.swarm import untracked_files
-from azure_swarm.engine_api import ApiObject, Service, homes, judgement
 from azure_swarm.operate import settings_files
 from azure_swarm.scaffold import trial
+
+_EXAMPLE_SUFFIXES = (".example", ".sample", ".dist", ".template")
 
 
 def preview(
@@ -40,12 +43,29 @@ def preview(
     return deployed, [record.getMessage() for record in logged.buffer]
 
 
+def replace_paths(text: str, names: Mapping[str, str]) -> str:
+    """Replace each whole path in a message that is a key of `names`."""
+    paths = "|".join(map(re.escape, names))
+    return re.sub(
+        rf"(?<![\w./-])({paths})(?![\w/-])", lambda match: names[match[1]], text
+    )
+
+
 def describe_costs(deployed: testing.Deployment) -> dict[str, Any]:
-    """Return the number of machines, and the list price of a month."""
+    """Return the VMs, their vCPUs by quota family, and the list price of a month."""
+    machines = deployed.all("azure-native:compute:VirtualMachine")
+    used = [machine.inputs["hardwareProfile"]["vmSize"] for machine in machines]
+    vcpus = collections.Counter[str]()
+    for size in used:
+        if capacity := sizes.find_capacity(size):
+            vcpus[sizes.get_family(size)] += int(capacity.cpus)
+
     prices = settings_files.read_prices()
     months = [cost.month for cost in costs.list_costs(deployed.resources, prices)]
     return {
-        "machines": len(deployed.all("azure-native:compute:VirtualMachine")),
+        "machines": len(machines),
+        "sizes": dict(collections.Counter(sorted(used))),
+        "vcpus": dict(sorted(vcpus.items())),
         "month": round(costs.add_up(months)),
         "currency": prices["currency"],
     }
@@ -66,7 +86,10 @@ def list_missing(application: trial.Application) -> Iterator[str]:
             yield f"{setting}.{name}: for the sandbox, write it into {place}; for Azure: {command}"
     for path in sorted(application.absent):
         command = prod.env("import")
-        yield f"{path}: create this env_file; for Azure, then run: {command}"
+        examples = [f"{path}{suffix}" for suffix in _EXAMPLE_SUFFIXES]
+        example = next(filter(os.path.isfile, examples), None)
+        model = f" from {os.path.basename(example)}" if example else ""
+        yield f"{path}: create this env_file{model}; for Azure, then run: {command}"
 
 
 def list_local_files(project: compose.Project, folder: pathlib.Path) -> Iterator[str]:
@@ -78,32 +101,3 @@ def list_local_files(project: compose.Project, folder: pathlib.Path) -> Iterator
                 f"Only the sandbox reads {os.path.relpath(file, folder)}, since it is not "
                 f"in git. Give each stack on Azure its own values: {command}"
             )
-
-
-def list_outages(specs: Sequence[ApiObject]) -> Iterator[str]:
-    """List the services that lose requests in an update. A preview does not name them."""
-    risks: dict[str, list[str]] = {}
-    for spec in specs:
-        if Service(spec).is_job:
-            continue
-        for risk in _list_risks(spec):
-            risks.setdefault(risk, []).append(spec["Name"])
-    for risk, names in risks.items():
-        yield f"{', '.join(names)}: {risk}."
-
-
-def _list_risks(spec: ApiObject) -> Iterator[str]:
-    if not judgement.has_health_check(spec):
-        yield (
-            "a new task gets requests before it is ready, unless its image has a "
-            "health check; add a healthcheck"
-        )
-    if not Service(spec).is_single:
-        return
-    if homes.list_written(spec):
-        yield "no answer during an update, since the only task writes data and so stops first"
-    elif not Service(spec).starts_first:
-        yield (
-            "no answer during an update, since the only task stops first; "
-            "set deploy.update_config.order to start-first"
-        )

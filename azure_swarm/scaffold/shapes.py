@@ -1,8 +1,10 @@
-"""The hosts and the public ports that a compose file needs. Pure."""
+"""Chooses the hosts that a compose file needs, without side effects."""
 
+import contextlib
 import copy
 import itertools
-from collections.abc import Mapping, Sequence
+import re
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from azure_swarm import compose
@@ -25,6 +27,14 @@ CHEAPEST = ("Standard_B2als_v2", "Standard_B2as_v2", *STEADY[1:])
 _MOST_WORKERS = 20
 # The system and Docker need memory, too.
 _MARGIN = 1.2
+_MIB = 2**20
+# The memory of a task whose file has neither a limit nor a reservation.
+_TYPICAL_MEMORY = 256 * _MIB
+_DATABASE_MEMORY = 512 * _MIB
+_LARGE_MEMORY = 1536 * _MIB
+_LARGE_IMAGE = re.compile(
+    r"(elastic|open)search|kafka|cassandra|keycloak|mssql|clickhouse"
+)
 _LABELS = "node.labels."
 _CHOSEN = (
     "managers",
@@ -44,18 +54,60 @@ def choose_hosts(
 ) -> dict[str, Any]:
     """Return the settings of the fewest and smallest hosts that can run the services.
 
-    If none can, raise a `ComponentError` about the largest.
+    If even the reservations fit on no hosts, raise a `ComponentError` about the largest.
     """
-    model = copy.deepcopy(model)
-    specs = list(model.services.values())
-    for spec in specs:
-        if memory := Service(spec).get_reserved("MemoryBytes"):
-            reservations = spec["TaskTemplate"]["Resources"]["Reservations"]
-            reservations["MemoryBytes"] = int(memory * _MARGIN)
+    with contextlib.suppress(inputs.ComponentError):
+        return _search(name, _reserve(model, _estimate_memory), managers, sizes)
+    return _search(name, _reserve(model, _get_reservation), managers, sizes)
 
+
+def _get_reservation(service: Service) -> int:
+    return service.get_reserved("MemoryBytes")
+
+
+def _estimate_memory(service: Service) -> int:
+    """Return a task's memory limit or reservation, or else a typical amount for its image."""
+    if declared := max(_get_reservation(service), service.limits.get("MemoryBytes", 0)):
+        return int(declared)
+    if service.is_job:
+        return 0
+    if _LARGE_IMAGE.search(service.image):
+        return _LARGE_MEMORY
+    return (
+        _DATABASE_MEMORY
+        if databases.find_kind(service.source, 0, 0)
+        else _TYPICAL_MEMORY
+    )
+
+
+def _reserve(
+    model: compose.StackSpec, find_memory: Callable[[Service], int]
+) -> compose.StackSpec:
+    """Return a copy of a model whose tasks reserve the given memory, plus a margin."""
+    model = copy.deepcopy(model)
+    for spec in model.services.values():
+        memory = int(find_memory(Service(spec)) * _MARGIN)
+        resources = spec["TaskTemplate"]["Resources"]
+        resources["Reservations"] = {
+            **Service(spec).reservations,
+            "MemoryBytes": memory,
+        }
+    return model
+
+
+def _search(
+    name: str,
+    model: compose.StackSpec,
+    managers: int,
+    sizes: Sequence[str],
+) -> dict[str, Any]:
+    specs = list(model.services.values())
     keepers = [spec for spec in specs if disk.list_volumes(spec)]
     on_manager = any(_needs_role(spec, "manager") for spec in keepers)
     needs_worker = any(_needs_role(spec, "worker") for spec in specs)
+    # All services on the data disk share one host.
+    on_disk = [Service(spec) for spec in keepers if homes.can_follow_disk(spec)]
+    disk_memory = sum(_get_reservation(each) * each.tasks.low for each in on_disk)
     # Each size costs about twice as much as the one before.
     prices = {size: 2**index for index, size in enumerate(sizes)}
     pairs = sorted(
@@ -75,6 +127,7 @@ def choose_hosts(
             )
             try:
                 placement.refuse_unplaceable({name: model}, plan.hosts)
+                _require_memory(plan, disk_memory)
             except inputs.ComponentError as error:
                 refusal = error
                 continue
@@ -83,6 +136,16 @@ def choose_hosts(
             }
             return {key: value for key, value in values.items() if value != {}}
     raise refusal
+
+
+def _require_memory(plan: plan_options.PlanOptions, memory: int) -> None:
+    """Raise a `ComponentError` if the storage host has less than the given memory."""
+    host = next(host for host in plan.hosts if host.name == plan.storage_host)
+    if placement.find_offer(host)["MemoryBytes"] < memory:
+        raise inputs.ComponentError(
+            f"The services with volumes need {memory / _MIB:.0f} MiB of memory on one host, "
+            f"which is more than {host.size} has."
+        )
 
 
 def _list_constraints(spec: ApiObject) -> list[constraints.Constraint]:
@@ -114,20 +177,3 @@ def _label_hosts(
             if value:
                 labels.setdefault(host.name, {})[label] = value
     return labels
-
-
-def explain_closed(
-    port: compose.PublishedPort,
-    spec: ApiObject,
-    stand_ins: Mapping[str, str],
-) -> str:
-    """Return why a published port stays closed to the internet; empty if it does not."""
-    for variable, value in stand_ins.items():
-        if value == str(port.published):
-            return f"its number is the variable {variable}"
-    if port.is_local:
-        return f"the file binds it to {port.host_ip}"
-    if port.protocol == "sctp":
-        return "Azure does not forward SCTP"
-    kind = databases.find_kind(spec, port.published, port.target)
-    return f"it looks like {kind}" if kind else ""

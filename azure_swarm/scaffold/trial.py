@@ -4,12 +4,15 @@ import contextlib
 import dataclasses
 import json
 import pathlib
-from collections.abc import Mapping
-from typing import Any
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, TypeVar
 
 from azure_swarm import compose, pulumi_files
 from azure_swarm.components.swarm import secret_values
 from azure_swarm.compose import env_files, env_sources, secret_texts, stand_ins
+from azure_swarm.operate import program_values
+
+_T = TypeVar("_T")
 
 
 @dataclasses.dataclass
@@ -26,49 +29,85 @@ class Application:
     """The variables with stand-ins that may be passwords."""
 
 
+class _Reader:
+    """Loads compose files again and again, each time with one more stand-in."""
+
+    def __init__(
+        self,
+        name: str,
+        files: Sequence[pathlib.Path],
+        settings: Mapping[str, Any],
+        stored: env_sources.StoredFiles | None = None,
+    ) -> None:
+        self._name = name
+        self._files = files
+        self._settings = settings
+        self._stored = stored
+        self.invented = stand_ins.StandIns()
+        self.secrets: dict[str, str] = {}
+        self.absent: list[str] = []
+
+    def load(self) -> compose.Project:
+        """Load the files with the stand-ins so far."""
+        given = {**self.invented.variables, **self._settings.get("variables", {})}
+        given[env_files.ABSENT] = "\n".join(self.absent)
+        return compose.load(
+            self._files,
+            self._name,
+            environment=secret_values.make_environment(given),
+            allow_outside=self._settings.get("composeAllowOutside") in (True, "true"),
+            secrets={**self._settings.get("secrets", {}), **self.secrets},
+            stored=self._stored,
+        )
+
+    def repeat(self, attempt: Callable[[], _T]) -> _T:
+        """Call a function until it no longer fails because something is missing."""
+        while True:
+            try:
+                return attempt()
+            except compose.ComposeError as error:
+                match error.missing:
+                    case ("secret", secret) if secret not in self.secrets:
+                        self.secrets[secret] = "stand-in"
+                    case ("env_file", env_file) if env_file not in self.absent:
+                        self.absent.append(env_file)
+                    case _ if not self.invented.adjust(error):
+                        raise
+
+
+def load(
+    name: str, files: Sequence[pathlib.Path], settings: Mapping[str, Any]
+) -> compose.Project:
+    """Load compose files that a swarm may be unable to run. Raise a `ComposeError`."""
+    reader = _Reader(name, files, settings)
+    return reader.repeat(reader.load)
+
+
 def read(
     name: str,
-    file: pathlib.Path,
+    file: pathlib.Path | Sequence[pathlib.Path],
     settings: Mapping[str, Any],
     stored: env_sources.StoredFiles | None = None,
 ) -> Application:
-    """Read a compose file with a stack's settings. Raise a `ComposeError`."""
-    invented = stand_ins.StandIns()
-    variables = invented.variables
-    secrets: dict[str, str] = {}
-    absent: list[str] = []
-    while True:
-        given = {**variables, **settings.get("variables", {})}
-        given[env_files.ABSENT] = "\n".join(absent)
-        try:
-            project = compose.load(
-                [file],
-                name,
-                environment=secret_values.make_environment(given),
-                allow_outside=settings.get("composeAllowOutside") in (True, "true"),
-                secrets={**settings.get("secrets", {}), **secrets},
-                stored=stored,
-            )
-            compose.attach_local_files(project)
-            model = compose.convert(project)
-            break
-        except compose.ComposeError as error:
-            match error.missing:
-                case ("secret", secret) if secret not in secrets:
-                    secrets[secret] = "stand-in"
-                    continue
-                case ("env_file", env_file) if env_file not in absent:
-                    absent.append(env_file)
-                    continue
-            if not invented.adjust(error):
-                raise
+    """Read one or more compose files with a stack's settings. Raise a `ComposeError`."""
+    files = [file] if isinstance(file, pathlib.Path) else file
+    reader = _Reader(name, files, settings, stored)
 
+    def convert() -> tuple[compose.Project, compose.StackSpec]:
+        project = reader.load()
+        compose.attach_local_files(project)
+        return project, compose.convert(project)
+
+    project, model = reader.repeat(convert)
     passwords = [
         variable
-        for path, (variable, _) in invented.untried.items()
+        for path, (variable, _) in reader.invented.untried.items()
         if secret_texts.holds_passwords(path) or path[:1] == ("secrets",)
     ]
-    return Application(project, model, variables, secrets, absent, passwords)
+    variables = reader.invented.variables
+    return Application(
+        project, model, variables, reader.secrets, reader.absent, passwords
+    )
 
 
 def read_settings(folder: pathlib.Path, stack: str) -> dict[str, Any]:
@@ -83,11 +122,12 @@ def read_settings(folder: pathlib.Path, stack: str) -> dict[str, Any]:
         # `pulumi config set` writes JSON as text.
         with contextlib.suppress(KeyError, TypeError, ValueError):
             settings[key] = json.loads(settings[key])
-    return {
+    decrypted = {
         key: pulumi_files.decrypt_setting(key, value)
         for key, value in settings.items()
         if value is not None
     }
+    return program_values.add_to_settings(folder, stack, decrypted)
 
 
 def make_stand_ins(folder: pathlib.Path, settings: Mapping[str, Any]) -> dict[str, Any]:
@@ -96,9 +136,11 @@ def make_stand_ins(folder: pathlib.Path, settings: Mapping[str, Any]) -> dict[st
     secrets = dict(settings.get("secrets", {}))
     stored = env_sources.StoredFiles(settings.get(env_sources.SETTING), folder)
     absent = []
-    for entry in settings["applications"]:
-        name, _, file = entry.partition("=")
-        application = read(name, folder.resolve() / file, settings, stored)
+    for name, paths in pulumi_files.group_applications(
+        settings["applications"]
+    ).items():
+        files = [folder.resolve() / path for path in paths]
+        application = read(name, files, settings, stored)
         variables |= application.variables
         secrets |= application.secrets
         absent += application.absent

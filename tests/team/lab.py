@@ -29,7 +29,7 @@ from azure_swarm.providers.swarm.transport import (
     ssh_hosts,
 )
 from azure_swarm.sandbox import endpoint, home, plugin
-from azure_swarm.scaffold import project, review
+from azure_swarm.scaffold import project
 from tests import certificates
 from tests.doubles import azure_cli, memory_services, memory_tasks, memory_volumes
 from tests.sandbox import pulumi_project
@@ -124,8 +124,8 @@ class Lab(contextlib.ExitStack):
 
         # The review of the new project takes seconds, and writes nothing.
         with (
-            mock.patch.object(review, "preview"),
-            mock.patch.object(project, "_review"),
+            mock.patch.object(project._Writer, "_preview_draft", return_value={}),
+            mock.patch.object(project._Writer, "_review_stack"),
         ):
             ada.must(_INIT, cloud=None)
         ada.install()

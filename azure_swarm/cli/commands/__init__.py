@@ -95,6 +95,21 @@ class Switch(Option):
         )
 
 
+class Repeated(Option):
+    """An option that may be given several times. Its parameter is a list."""
+
+    def add_to(self, parser: argparse.ArgumentParser) -> None:
+        """Add this repeatable option to an argument parser."""
+        parser.add_argument(
+            *filter(None, [self.flag, self.short]),
+            dest=self.parameter,
+            action="append",
+            default=[],
+            metavar=self.variable,
+            help=self.help,
+        )
+
+
 JSON = Switch("--json", "print the result, or an error, as JSON", parameter="as_json")
 PLAN = Switch("--json", "only print the plan, as JSON", parameter="as_json")
 IMAGE_OPTIONS = (

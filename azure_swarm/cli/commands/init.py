@@ -1,20 +1,24 @@
 """Create a Pulumi project for a compose file in the deploy folder.
 
-Existing files are not overwritten. The command warns about anything in the compose file
-that would cause downtime or data loss.
+The command does not edit your compose files. It writes deploy/compose.override.yaml, which
+adapts them for a swarm, and warns about downtime, data loss, exposure and failed
+deployments. Existing files are not overwritten, so a second run only shows what it would add.
 
 Examples:
     azure-swarm init --location swedencentral
     azure-swarm init --file docker/compose.prod.yaml --name notes
+    azure-swarm init --file compose.yaml --file compose.live.yaml --prod small
     azure-swarm init --ci github
 """
 
 import dataclasses
 import json
 import pathlib
+import shlex
+from collections.abc import Iterator, Sequence
 
 from azure_swarm import hints
-from azure_swarm.cli.commands import JSON, Command, Option, Scope, Subject
+from azure_swarm.cli.commands import JSON, Command, Option, Repeated, Scope, Subject
 from azure_swarm.operate import terminal
 from azure_swarm.scaffold import project
 
@@ -22,8 +26,9 @@ COMMAND = Command(
     Subject.START,
     options=[
         Option("--location", "the Azure region, such as swedencentral; default: ask"),
-        Option("--file", "the compose file; default: the one that Compose finds"),
+        Repeated("--file", "a compose file; repeat it to merge several", short="-f"),
         Option("--name", "the project's name; default: that of the file or its folder"),
+        Option("--prod", "small: give prod one host instead of three"),
         Option("--pin", "where the project gets azure-swarm; default: this version"),
         Option("--ci", "github: also write a workflow that deploys test and prod"),
         JSON,
@@ -33,21 +38,22 @@ COMMAND = Command(
 
 
 def run(
-    file: str,
+    file: str | Sequence[str],
     name: str,
     location: str,
     pin: str,
     ci: str,
     as_json: bool,
+    prod: str = "",
 ) -> int:
     """Create the missing project files, and print estimated costs, warnings and next steps."""
-    report = project.create(pathlib.Path.cwd(), file, name, location, pin, ci)
+    report = project.create(pathlib.Path.cwd(), file, name, location, pin, ci, prod)
     dev = hints.Hints(program=hints.current().program)
-    prod = dataclasses.replace(dev, stack="prod", cloud="azure")
+    on_azure = dataclasses.replace(dev, stack="prod", cloud="azure")
     commands = {
         dev.make("up"): "deploy dev to a sandbox on this machine, at no cost",
         dev.make("down"): "remove it",
-        prod.make("up"): "deploy prod to Azure",
+        on_azure.make("up"): "deploy prod to Azure",
     }
     if as_json:
         print(json.dumps({**dataclasses.asdict(report), "next": [*commands]}, indent=2))
@@ -55,25 +61,26 @@ def run(
 
     width = max(map(len, commands))
     sections = {
+        "Compose files, merged in this order": report.files,
+        "Not used (to choose other files, repeat --file)": report.other_files,
         "Created": report.created,
         "Kept as it is": report.kept,
         "Added lines": [
             f"{path}: {' '.join(lines)}" for path, lines in report.appended.items()
         ],
+        "Adapted in the override file": report.adaptations,
+        "Not written": report.proposal.splitlines(),
         "Open to the internet (publicPorts)": [
-            f"port {port}" for port in report.public_ports
+            f"port {port}" for port in report.entry_points
         ],
         "Closed to the internet": [f"port {port}" for port in report.closed_ports],
         "On a disk that outlives hosts, and in backups": report.backed_up,
         "Not checked yet": [
             "Pulled images and base images may declare more volumes. The preview reads them."
         ],
-        "On Azure, at list prices": [
-            f"{stack}: {cost['machines']} machines with the jump host, "
-            f"about {cost['month']} {cost['currency']} a month"
-            for stack, cost in report.stacks.items()
-        ],
+        "On Azure, at list prices, with the jump host": list(_list_costs(report)),
         "Warnings": report.warnings,
+        "Notes": list(_list_notes(report)),
         "Missing": report.missing,
         "For the workflow, once, in bash with az and gh logged in": report.ci_commands,
         "Next": [f"{command:{width}}  # {what}" for command, what in commands.items()],
@@ -83,3 +90,31 @@ def run(
         if lines:
             terminal.show("\n  ".join([f"\n{title}:", *lines]))
     return 0
+
+
+def _list_costs(report: project.Report) -> Iterator[str]:
+    for stack, cost in report.stacks.items():
+        sizes = ", ".join(f"{count} x {size}" for size, count in cost["sizes"].items())
+        vcpus = ", ".join(
+            f"{count} {family}" for family, count in cost["vcpus"].items()
+        )
+        price = f"about {cost['month']} {cost['currency']} a month"
+        yield f"{stack}: {price}; {sizes}; vCPUs by family: {vcpus}"
+    if cost := report.small_prod:
+        yield (
+            f"A small prod costs about {cost['month']} {cost['currency']} a month. It has one "
+            "burstable host, so the site is down whenever that host is. It can grow later."
+        )
+        yield (
+            "To choose it, delete the generated Pulumi.prod.yaml and test_stacks.py, and run "
+            "'azure-swarm init --prod small'."
+        )
+
+
+def _list_notes(report: project.Report) -> Iterator[str]:
+    if report.harmless_notices:
+        check = shlex.join(
+            ["azure-swarm", "compose", "check", *report.files, "--as-deployed"]
+        )
+        count = report.harmless_notices
+        yield f"Harmless differences from Docker Compose: {count}. To list them, run: {check}"

@@ -1,4 +1,4 @@
-"""The compose file, the name and the region."""
+"""The name, the region, and yes-or-no questions."""
 
 import os
 
@@ -11,23 +11,6 @@ from azure_swarm.scaffold import choices
 @pytest.fixture(autouse=True)
 def installed(monkeypatch):
     monkeypatch.setenv(hints.VARIABLE, '{"program": "azure-swarm"}')
-
-
-def test_the_preferred_name_of_a_compose_file_wins(tmp_path):
-    (tmp_path / "docker-compose.yml").touch()
-    (tmp_path / "compose.yml").touch()
-
-    assert choices.find_compose_file(tmp_path) == tmp_path / "compose.yml"
-
-
-def test_the_search_ends_at_the_top_of_the_repository(tmp_path):
-    (tmp_path / "compose.yaml").touch()
-    (tmp_path / "app/.git").mkdir(parents=True)
-
-    with pytest.raises(
-        operate.ToolError, match="name another compose file with --file"
-    ):
-        choices.find_compose_file(tmp_path / "app")
 
 
 @pytest.mark.parametrize(
@@ -89,3 +72,18 @@ def test_a_terminal_is_asked(monkeypatch, capsys):
 
         assert choices.choose_region("") == "uksouth"
     assert capsys.readouterr().out == ""
+
+
+@pytest.mark.parametrize(
+    ("typed", "safe", "answer"),
+    [(b"\n", True, True), (b"No\n", True, False), (b"maybe\ny\n", False, True)],
+)
+def test_a_question_is_asked_until_the_answer_is_clear(
+    monkeypatch, typed, safe, answer
+):
+    keyboard, terminal = os.openpty()
+    with open(keyboard, "wb", buffering=0) as keys, open(terminal) as stdin:
+        monkeypatch.setattr("sys.stdin", stdin)
+        keys.write(typed)
+
+        assert choices.ask_on_terminal("Disable it?", safe) is answer

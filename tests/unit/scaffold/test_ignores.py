@@ -54,6 +54,33 @@ def test_each_build_loses_the_private_files_that_it_holds(loaded, tmp_path):
     }
 
 
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"Dockerfile": "FROM node AS build\nCOPY --chown=1 .env ./\nFROM nginx"},
+        {"Dockerfile": "FROM node\nCOPY .env* ./"},
+        {".dockerignore": "*\n!.env\n"},
+    ],
+)
+def test_a_file_that_the_build_asks_for_is_not_excluded(loaded, tmp_path, files):
+    for name, text in files.items():
+        (tmp_path / name).write_text(text)
+
+    lines = ignores.plan_images(loaded, [tmp_path / ".env"])
+
+    assert lines[tmp_path / ".dockerignore"] == []
+
+
+def test_a_committed_dotenv_is_not_excluded(loaded, tmp_path):
+    (tmp_path / ".env").write_text("APP_ENV=prod")
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    subprocess.run(["git", "add", ".env"], cwd=tmp_path, check=True)
+
+    lines = ignores.plan_images(loaded, [tmp_path / ".env"])
+
+    assert lines[tmp_path / ".dockerignore"] == [".git"]
+
+
 def test_git_then_ignores_all_private_files(loaded, tmp_path):
     subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
     (tmp_path / ".gitignore").write_text("*.env\n")

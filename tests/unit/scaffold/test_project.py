@@ -6,8 +6,10 @@ import shutil
 import subprocess
 
 import pytest
+import yaml
 
 from azure_swarm import hints, operate, scaffold
+from azure_swarm.engine_api import Service
 from azure_swarm.scaffold import project
 from tests import checkout, command_line
 
@@ -100,13 +102,20 @@ def test_the_report_has_ports_prices_and_what_is_missing(first_run):
     _, report = first_run
 
     assert report.public_ports == [80]
-    assert report.closed_ports == ["5432/tcp of db, since it looks like PostgreSQL"]
+    assert report.entry_points == ["80/tcp of web"]
+    assert report.closed_ports == [
+        "5432/tcp of db, since it looks like PostgreSQL. To open it, set publicPorts: [80, 5432]"
+    ]
     assert report.backed_up == ["notes_data"]
     assert [stack["machines"] for stack in report.stacks.values()] == [2, 2, 4]
     assert 0 < report.stacks["dev"]["month"] < report.stacks["test"]["month"]
-    assert report.warnings == [
-        "notes_db: no answer during an update, since the only task writes data and so stops first."
-    ]
+    assert report.stacks["prod"]["sizes"] == {
+        "Standard_B2ats_v2": 1,
+        "Standard_D2as_v5": 3,
+    }
+    assert report.stacks["prod"]["vcpus"] == {"Basv2": 2, "Dasv5": 6}
+    assert report.small_prod["month"] < report.stacks["prod"]["month"] / 3
+    assert report.warnings == []
     (missing,) = report.missing
     assert "config set --secret --path secrets.db_password" in missing
 
@@ -116,7 +125,7 @@ def test_the_written_tests_pass_without_the_file_of_the_secret(notes):
 
     written["test_the_hosts_can_run_the_services"]("test")
     written["test_no_database_faces_the_internet"]("dev")
-    written["test_prod_outlives_a_manager_and_is_protected"]()
+    written["test_prod_has_its_managers_and_is_protected"]()
 
 
 def test_the_written_test_fails_if_the_database_is_opened(notes):
@@ -159,6 +168,7 @@ def test_an_interrupted_run_is_completed(notes):
     complete = read(notes)
     for name in (
         "Pulumi.prod.yaml",
+        "compose.override.yaml",
         "__main__.py",
         "requirements.txt",
         "test_stacks.py",
@@ -174,18 +184,95 @@ def test_an_interrupted_run_is_completed(notes):
 @pytest.mark.parametrize(
     "text",
     [
-        "git tracks {}/docker/key.txt.",
-        "docker/compose.yaml:1: compose.override.yaml is not read",
+        "git tracks docker/key.txt.",
         "uses the variable MODE, which is not set",
         "/srv/files",
-        "my-blog_files, my-blog_web: a new task gets requests before it is ready",
-        "my-blog_web: no answer during an update, since the only task stops first",
+        "A release causes downtime of web (no health check).",
     ],
 )
 def test_risks_are_named(risky, text):
-    folder, report = risky
+    _, report = risky
 
-    assert text.format(folder) in "\n".join(report.warnings)
+    assert text in "\n".join(report.warnings)
+
+
+def test_the_chosen_files_and_the_other_candidates_are_named(risky):
+    _, report = risky
+
+    assert report.files == ["docker/compose.yaml", "deploy/compose.override.yaml"]
+    assert report.other_files == ["docker/compose.override.yaml"]
+
+
+def test_a_refusal_names_the_other_candidates(tmp_path):
+    write(
+        tmp_path,
+        {"compose.yaml": "services: {web: {imag: x}}", "ops/compose.live.yaml": WEB},
+    )
+
+    with pytest.raises(operate.ToolError) as refusal:
+        project.create(tmp_path, name="app", location="westus", pin=PIN)
+
+    assert "read: compose.yaml. Other candidates: ops/compose.live.yaml." in str(
+        refusal.value
+    )
+
+
+def test_repeated_files_are_merged_in_order(tmp_path, capsys):
+    write(tmp_path, {"a.yaml": WEB, "b.yaml": "services: {web: {image: httpd}}"})
+    options = f"--file a.yaml -f b.yaml --name app --location westus --pin {PIN}"
+
+    code = command_line.main(["init", *options.split()], tmp_path)
+
+    assert code == 0
+    assert (
+        "a.yaml\n  b.yaml\n  deploy/compose.override.yaml\n" in capsys.readouterr().out
+    )
+    service = scaffold.deploy(tmp_path / "deploy", "dev").one("swarm:index:Service")
+    assert Service(service.inputs["spec"]).image == "httpd:latest"
+
+
+@pytest.mark.parametrize("has_override", [True, False])
+def test_a_second_run_shows_the_lines_that_it_would_add(notes, has_override):
+    content = yaml.safe_load((notes / "compose.yaml").read_text())
+    content["services"]["mail"] = {"image": "axllent/mailpit"}
+    write(notes, {"compose.yaml": yaml.safe_dump(content)})
+    settings = notes / "deploy/Pulumi.yaml"
+    entry = ', "notes=compose.override.yaml"'
+    if not has_override:
+        settings.write_text(settings.read_text().replace(entry, ""))
+        (notes / "deploy/compose.override.yaml").unlink()
+    before = read(notes)
+
+    proposal = project.create(notes).proposal
+
+    assert read(notes) == before
+    assert ("append notes=compose.override.yaml" in proposal) != has_override
+    write(notes, {"deploy/compose.override.yaml": proposal})
+    if not has_override:
+        settings.write_text(settings.read_text().replace('.yaml"]', f'.yaml"{entry}]'))
+    assert "notes_mail" not in scaffold.deploy(notes / "deploy", "dev").names(
+        "swarm:index:Service"
+    )
+
+
+def test_the_advice_for_a_small_prod_gives_one_protected_host_with_zones(
+    first_run, notes
+):
+    (notes / "deploy/Pulumi.prod.yaml").unlink()
+    (notes / "deploy/test_stacks.py").unlink()
+
+    report = project.create(notes, prod="small")
+
+    assert report.stacks["prod"] == first_run[1].small_prod
+    assert report.stacks["prod"]["machines"] == 2
+    load_tests(notes)["test_prod_has_its_managers_and_is_protected"]()
+
+
+@pytest.mark.parametrize("stack", ["dev", "test"])
+def test_a_stack_with_one_host_has_a_data_disk_that_can_change_zones(notes, stack):
+    disk = scaffold.deploy(notes / "deploy", stack).one("azure-native:compute:Disk")
+
+    assert disk.inputs["sku"]["name"].endswith("_ZRS")
 
 
 def test_missing_values_come_with_their_commands(risky):
@@ -265,6 +352,7 @@ def test_prod_has_availability_sets_in_a_region_without_zones(risky):
         ),
         ({"deploy": "#!/bin/sh"}, "deploy must be a folder"),
         ({".gitignore/x": ""}, ".gitignore: Is a directory"),
+        ({".gitignore": "x\n" * 2**20}, ".gitignore: Has more than"),
     ],
 )
 def test_a_refusal_changes_nothing(tmp_path, files, sentence):

@@ -44,6 +44,37 @@ def test_one_host_has_the_reserved_memory_and_some_for_itself(tmp_path, memory, 
     assert (chosen["workers"], chosen["managerSize"]) == (0, size)
 
 
+@pytest.mark.parametrize(
+    ("services", "size"),
+    [
+        # 12 GiB and a fifth more need 16 GiB.
+        (
+            {"index": {"mem_limit": "8g"}, "web": {"mem_limit": "4g"}},
+            "Standard_D4as_v5",
+        ),
+        # Ten databases of 512 MiB and a fifth more need 8 GiB.
+        ({f"db{n}": {"image": "postgres:17"} for n in range(10)}, "Standard_B2as_v2"),
+        ({f"web{n}": {} for n in range(10)}, "Standard_B2als_v2"),
+        ({f"web{n}": {} for n in range(14)}, "Standard_B2as_v2"),
+        # No host has this limit, and the task may never use it.
+        ({"web": {"mem_limit": "512g"}}, "Standard_B2als_v2"),
+    ],
+)
+def test_limits_and_the_number_of_services_count(tmp_path, services, size):
+    chosen = choose(tmp_path, **services)
+
+    assert (chosen["workers"], chosen["managerSize"]) == (0, size)
+
+
+def test_the_services_with_volumes_fit_on_one_of_three_hosts(tmp_path):
+    db = {"mem_limit": "4g", "volumes": ["data:/data"]}
+    model = read(tmp_path, one=db, two=db).model
+
+    chosen = shapes.choose_hosts("app", model, 3, shapes.STEADY)
+
+    assert chosen["managerSize"] == "Standard_D4as_v5"
+
+
 def test_tasks_that_must_be_apart_get_workers(tmp_path):
     deploy = {"replicas": 3, "placement": {"max_replicas_per_node": 1}}
 

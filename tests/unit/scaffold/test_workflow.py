@@ -32,8 +32,8 @@ def runner(tmp_path):
 
 def test_a_project_in_a_subfolder_gets_the_workflow_once(tmp_path, monkeypatch):
     # Running the program of each stack takes seconds.
-    monkeypatch.setattr(project.review, "preview", lambda *_: None)
-    monkeypatch.setattr(project, "_review", lambda *_: None)
+    monkeypatch.setattr(project._Writer, "_preview_draft", lambda *_: {})
+    monkeypatch.setattr(project._Writer, "_review_stack", lambda *_: None)
     folder = tmp_path / "apps/my: notes"
     write(folder, {"compose.yaml": COMPOSE, "key": "secret"})
     git(tmp_path, "init", "--quiet")
@@ -48,9 +48,7 @@ def test_a_project_in_a_subfolder_gets_the_workflow_once(tmp_path, monkeypatch):
     assert first.created == [f"../../{FILE}"]
     assert written["defaults"]["run"]["working-directory"] == "apps/my: notes/deploy"
     assert written[True]["push"] == {"branches": ["on"]}
-    assert any(
-        text.startswith("Only the sandbox reads key,") for text in first.warnings
-    )
+    assert any(text.startswith("Only the sandbox reads key,") for text in first.missing)
     assert (second.created, (tmp_path / FILE).read_text()) == ([], "mine")
 
 

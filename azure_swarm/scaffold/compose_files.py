@@ -1,0 +1,162 @@
+"""Finds a repository's compose files, and chooses the files to deploy."""
+
+import os
+import pathlib
+import re
+from collections.abc import Iterator, Sequence
+
+from azure_swarm import compose, hints, operate
+from azure_swarm.compose import documents, local_folders
+from azure_swarm.operate import projects
+from azure_swarm.scaffold import choices, ignores, override, trial
+
+# In the order of Docker Compose.
+_DEFAULTS = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml")
+_NAME = re.compile(
+    r"(.*[._-])?(docker-)?compose([._-].*)?\.ya?ml|(local|prod(uction)?|staging)\.ya?ml"
+)
+_PRODUCTION = re.compile(r"(^|[/._-])prod(uction)?[/._-]")
+_OVERRIDE = re.compile(r"(docker-)?compose\.override\.ya?ml")
+_SERVICES = re.compile(rb"^(\xef\xbb\xbf)?(services|include)\s*:", re.MULTILINE)
+_SKIPPED = (".devcontainer", ".git", ".github", ".venv", "node_modules", "vendor")
+_DEEPEST = 2
+
+
+def list_candidates(root: pathlib.Path) -> list[pathlib.Path]:
+    """List the compose files in a folder and in two levels of subfolders."""
+    return sorted(_walk(root), key=lambda file: (len(file.parts), file))
+
+
+def _walk(root: pathlib.Path) -> Iterator[pathlib.Path]:
+    for parent, folders, names in os.walk(root):
+        folder = pathlib.Path(parent)
+        is_deepest = len(folder.relative_to(root).parts) >= _DEEPEST
+        folders[:] = [
+            name for name in folders if name not in _SKIPPED and not is_deepest
+        ]
+        for name in filter(_NAME.fullmatch, names):
+            is_ours = name == override.FILE and projects.FILE in names
+            if not is_ours and (
+                _OVERRIDE.fullmatch(name) or _has_services(folder / name)
+            ):
+                yield folder / name
+
+
+def _has_services(file: pathlib.Path) -> bool:
+    try:
+        return bool(_SERVICES.search(documents.read_bytes(file)))
+    except compose.ComposeError:
+        return False
+
+
+def find_root(start: pathlib.Path) -> pathlib.Path:
+    """Return the nearest folder with a project or a default compose file, or else `start`."""
+    for folder in (start, *start.parents):
+        if (folder / projects.FOLDER / projects.FILE).exists() or _find_default(folder):
+            return folder
+        if (folder / ".git").exists():
+            break
+    return start
+
+
+def _find_default(folder: pathlib.Path) -> pathlib.Path | None:
+    return next(
+        (folder / name for name in _DEFAULTS if (folder / name).is_file()), None
+    )
+
+
+def choose(root: pathlib.Path, ask: choices.Ask) -> list[pathlib.Path]:
+    """Return the compose files of a folder's application, in the order in which to merge them."""
+    default = _find_default(root)
+    if default is None:
+        return [_choose_without_default(root)]
+
+    candidates = list_candidates(root)
+    production = _list_production(root, candidates)
+    # A file in a subfolder may belong to another part of the repository.
+    siblings = [file for file in production if file.parent == root]
+    if len(siblings) == 1:
+        return _combine(default, siblings[0], ask)
+
+    overrides = [
+        file
+        for file in candidates
+        if file.parent == root and _OVERRIDE.fullmatch(file.name)
+        if not local_folders.is_ignored(file, default)
+    ]
+    if overrides and not (_is_complete(default) and _has_ports(default)):
+        return [default, overrides[0]]
+    return [default]
+
+
+def _list_production(
+    root: pathlib.Path, files: Sequence[pathlib.Path]
+) -> list[pathlib.Path]:
+    return [file for file in files if _PRODUCTION.search(str(file.relative_to(root)))]
+
+
+def _choose_without_default(root: pathlib.Path) -> pathlib.Path:
+    candidates = list_candidates(root)
+    bases = [file for file in candidates if not _OVERRIDE.fullmatch(file.name)]
+    for files in (_list_production(root, bases), bases):
+        if len(files) == 1:
+            return files[0]
+    found = ", ".join(os.path.relpath(file, root) for file in candidates) or "none"
+    raise operate.ToolError(
+        f"{root} has no compose.yaml or docker-compose.yml. Name the compose file with "
+        f"{hints.current().option('FILE')}. Candidates: {found}."
+    )
+
+
+def _combine(
+    default: pathlib.Path, production: pathlib.Path, ask: choices.Ask
+) -> list[pathlib.Path]:
+    """Return the production file, after the default file if it only extends that file."""
+    usage = (
+        rf"{re.escape(default.name)} +(-f|--file) +[./]*{re.escape(production.name)}"
+    )
+    is_documented = ignores.ask_git(default.parent, "grep", "-lIE", usage)
+    if is_documented or not _is_complete(production):
+        return [default, production]
+
+    has_override = any(map(_OVERRIDE.fullmatch, os.listdir(default.parent)))
+    question = f"Is {production.name} meant to be merged over {default.name}?"
+    is_layered = has_override and _list_services(production) < _list_services(default)
+    return [default, production] if ask(question, is_layered) else [production]
+
+
+def _list_services(file: pathlib.Path) -> set[str]:
+    services = documents.read_file(file)[0].get(("services",))
+    return set(services) if isinstance(services, dict) else set()
+
+
+def _has_ports(file: pathlib.Path) -> bool:
+    document = documents.read_file(file)[0]
+    return any(
+        document.get(("services", name, "ports")) for name in _list_services(file)
+    )
+
+
+def _is_complete(file: pathlib.Path) -> bool:
+    """True if a compose file declares everything that its services use."""
+    try:
+        project = trial.load("app", [file], {"composeAllowOutside": True})
+    except compose.ComposeError as error:
+        # Other mistakes are not solved by another file.
+        return "depends_on" not in error.path
+
+    for service in project.services.values():
+        volumes = [item for item in service["volumes"] if item.get("type") == "volume"]
+        used = {
+            "volumes": {item["source"] for item in volumes if item.get("source")},
+            "networks": set(service.get("networks", ())) - {"default"},
+            "secrets": {item.get("source") for item in service.get("secrets", ())},
+            "configs": {item.get("source") for item in service.get("configs", ())},
+        }
+        if any(
+            keys - getattr(project, section).keys() for section, keys in used.items()
+        ):
+            return False
+        if "image" not in service and "build" not in service:
+            return False
+    return True

@@ -1,0 +1,53 @@
+"""Adapts an application in a temporary folder, so that a refusal leaves the repository alone."""
+
+import dataclasses
+import pathlib
+from collections.abc import Callable, Sequence
+from typing import Any, TypeVar
+
+from azure_swarm import compose
+from azure_swarm.compose import sections
+from azure_swarm.scaffold import adaptation, choices, override, suggestions, trial
+
+_T = TypeVar("_T")
+
+
+@dataclasses.dataclass
+class Draft:
+    """An application, as it is with the entries that `init` would add."""
+
+    application: trial.Application
+    files: list[pathlib.Path]
+    """The given compose files, followed by the temporary override file."""
+    entries: list[override.Entry]
+    warnings: list[str]
+
+
+def create(
+    name: str,
+    files: Sequence[pathlib.Path],
+    settings: dict[str, Any],
+    scratch: pathlib.Path,
+    ask: choices.Ask,
+) -> Draft:
+    """Adapt an application. If its paths leave its folder, add the setting for that."""
+
+    def allow_outside(read: Callable[[], _T]) -> _T:
+        try:
+            return read()
+        except compose.ComposeError as error:
+            if sections.UNLESS_ALLOWED not in error.text:
+                raise
+        settings["composeAllowOutside"] = True
+        return read()
+
+    project = allow_outside(lambda: trial.load(name, files, settings))
+    changes = adaptation.plan(project, ask)
+    file = scratch / override.FILE
+    file.write_text(override.format_entries(changes.entries), encoding="utf-8")
+
+    merged = [*files, file]
+    application = allow_outside(lambda: trial.read(name, merged, settings))
+    suggested = suggestions.plan(application)
+    entries = [*changes.entries, *suggested.entries]
+    return Draft(application, merged, entries, [*changes.warnings, *suggested.warnings])

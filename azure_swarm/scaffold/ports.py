@@ -1,0 +1,120 @@
+"""Chooses the published ports that face the internet: only the application's entry point."""
+
+import re
+from collections.abc import Collection, Iterator, Mapping
+
+from azure_swarm import compose
+from azure_swarm.components.swarm import port_lists
+from azure_swarm.engine_api import Service, databases, names, roles
+from azure_swarm.scaffold import choices
+
+_STANDARD = (80, 443)
+# If a service publishes several ports, the first of these is its website.
+_PREFERRED_TARGETS = (80, 443, 8080, 8000, 3000, 5000)
+_PROXY = re.compile(
+    r"(^|[/_-])(nginx|caddy|traefik|httpd|haproxy|envoy|openresty)($|[/_-])"
+)
+_WEB_NAME = re.compile(
+    r"(^|[_-])(web|www|site|app|api|frontend|backend|server)($|[_-])"
+)
+_INTERNAL = re.compile(
+    r"(^|[/_-])(minio|azurite|localstack|grafana|prometheus|jaeger\w*|zipkin|kibana|loki|seq"
+    r"|flower|portainer|dozzle|keycloak|meilisearch|typesense|solr|vault|consul|registry"
+    r"|admin|dashboard|studio|debug|exporter|collector)($|[/_-])"
+)
+
+
+def choose_public(
+    model: compose.StackSpec, stand_ins: Mapping[str, str], ask: choices.Ask
+) -> list[compose.PublishedPort]:
+    """Return ports 80 and 443, or else one port of the only plausible web service."""
+    possible = [
+        port for port in model.published if not _explain(model, port, stand_ins)
+    ]
+    if standard := [port for port in possible if port.published in _STANDARD]:
+        return standard
+
+    tcp = [port for port in possible if port.protocol == "tcp"]
+    by_service: dict[str, compose.PublishedPort] = {}
+    for port in sorted(tcp, key=_rank):
+        by_service.setdefault(port.service, port)
+    plausible = _list_plausible(model, list(by_service))
+    return [
+        port
+        for service, port in by_service.items()
+        if plausible == [service]
+        or (
+            service in plausible
+            and ask(
+                f"Open port {port.published} of '{service}' to the internet?", False
+            )
+        )
+    ]
+
+
+def _rank(port: compose.PublishedPort) -> int:
+    order = [*_PREFERRED_TARGETS, port.target]
+    return order.index(port.target)
+
+
+def _list_plausible(model: compose.StackSpec, services: list[str]) -> list[str]:
+    """List the services that may be the entry point. A reverse proxy precedes all others."""
+    if proxies := [key for key in services if _is_called(model, key, _PROXY)]:
+        return proxies
+    if not model.builds:
+        return services
+    # Beside the team's own images, an unknown image is more likely a tool than the website.
+    return [
+        key
+        for key in services
+        if model.built_by.get(key, key) in model.builds or _WEB_NAME.search(key)
+    ]
+
+
+def _is_called(model: compose.StackSpec, key: str, pattern: re.Pattern[str]) -> bool:
+    _, repository, _ = names.split_reference(Service(model.services[key]).image)
+    return bool(pattern.search(key.lower()) or pattern.search(repository))
+
+
+def describe(port: compose.PublishedPort) -> str:
+    """Return a port with its service, such as "80/tcp of web"."""
+    return f"{port.published}/{port.protocol} of {port.service}"
+
+
+def list_closed(
+    model: compose.StackSpec,
+    stand_ins: Mapping[str, str],
+    public: Collection[port_lists.Port],
+) -> Iterator[str]:
+    """List the closed ports, each with the reason and the setting that opens it."""
+    for port in model.published:
+        if port.key in public:
+            continue
+        reason = _explain(model, port, stand_ins) or "it may not be the entry point"
+        line = f"{describe(port)}, since {reason}"
+        if port.protocol != "sctp" and str(port.published) not in stand_ins.values():
+            opened = port_lists.format_list([*public, port.key])
+            line += f". To open it, set publicPorts: {opened}"
+        yield line
+
+
+def _explain(
+    model: compose.StackSpec, port: compose.PublishedPort, stand_ins: Mapping[str, str]
+) -> str:
+    """Return why a port cannot be the entry point, or an empty string if it can."""
+    spec = model.services[port.service]
+    for variable, value in stand_ins.items():
+        if value == str(port.published):
+            return f"its number is the variable {variable}"
+    if port.is_local:
+        return f"the file binds it to {port.host_ip}"
+    if port.protocol == "sctp":
+        return "Azure does not forward SCTP"
+    kind = databases.find_kind(spec, port.published, port.target)
+    if use := kind or roles.find_other_use(port.target):
+        return f"it looks like {use}"
+    if databases.is_database(spec) or not roles.may_serve_web(spec):
+        return "the service does not look like a website"
+    if _is_called(model, port.service, _INTERNAL):
+        return "it looks like an internal service"
+    return ""

@@ -1,0 +1,32 @@
+"""compose-go reads the override file that `init` writes, and merges it as we do."""
+
+import pytest
+
+from tests.client import compose_files, compose_runs
+from tests.unit.scaffold import repository, test_adaptation
+
+CASES = {
+    "adapted": (test_adaptation.DEVELOPMENT, test_adaptation.SECTIONS),
+    "only suggestions": ({"web": test_adaptation.WEB}, {}),
+    "extended Dockerfile": (
+        {"web": {"build": {"context": "php", "target": "dev"}, "volumes": [".:/app"]}},
+        {},
+    ),
+}
+
+
+@pytest.mark.parametrize("has_suggestions", [False, True])
+@pytest.mark.parametrize("case", CASES)
+def test_compose_accepts_the_override_file(tmp_path, case, has_suggestions):
+    services, sections = CASES[case]
+    repo = repository.Repository(tmp_path)
+    repo.write({"php/Dockerfile": "FROM php AS dev\nRUN echo $HOME", ".env": "A=1"})
+    repo.adapt(services, **sections)
+    if has_suggestions:
+        repo.enable_suggestions()
+
+    (result,) = compose_runs.compare(
+        [compose_files.Case(case, repo.files)], repo.folder
+    )
+
+    assert result == compose_runs.Result(accepted=True, differences=[])

@@ -1,0 +1,168 @@
+"""What the override file does with the mounts of a development setup."""
+
+import pytest
+
+from tests.unit.scaffold.repository import list_mounts
+
+_BUILT_APART = "FROM node AS build\nWORKDIR /src\nCOPY . .\nFROM node\n"
+
+
+@pytest.mark.parametrize(
+    ("dockerfile", "mount"),
+    [
+        ("FROM x\nCOPY . /app", ".:/app"),
+        ("FROM x\nCOPY . /app", "./src:/app/src:ro"),
+        ("FROM x\nCOPY . /app", "./main.py:/app/main.py"),
+        ("FROM x\nCOPY . /app", ".:/unused"),
+        (
+            "FROM x\nENV HOME=/srv\nWORKDIR $HOME\nADD --chown=1:1 ./src code",
+            "./src:/srv/code",
+        ),
+        ('FROM x\nWORKDIR /app\nCOPY ["main.py", "./"]', ".:/app"),
+        ("FROM php:fpm\nCOPY . .", "./src:/var/www/html/src"),
+        (f"{_BUILT_APART}COPY --from=build /src /app", "./src:/app/src"),
+        (f"{_BUILT_APART}COPY --from=build /src/dist /app/dist", ".:/app"),
+    ],
+)
+def test_a_mount_of_files_that_the_image_contains_is_removed(repo, dockerfile, mount):
+    repo.write({"Dockerfile": dockerfile, "src/a.py": "a"})
+
+    services = repo.adapt({"web": {"build": ".", "volumes": [mount]}})
+
+    assert (services["web"].mounts, services["web"].configs) == ([], [])
+    assert repo.model.builds["web"].dockerfile_inline == ""
+
+
+@pytest.mark.parametrize(
+    ("files", "mount"),
+    [
+        ({}, "./conf:/etc/app"),
+        ({".dockerignore": "conf"}, "./conf:/app/conf"),
+        (
+            {"Dockerfile": f"{_BUILT_APART}COPY --from=build /out /app"},
+            "./conf:/app/conf",
+        ),
+    ],
+)
+def test_a_small_folder_that_the_image_is_missing_becomes_read_only(repo, files, mount):
+    repo.write({"conf/a.ini": "a", **files})
+
+    services = repo.adapt({"web": {"build": ".", "volumes": [mount]}})
+
+    (config,) = services["web"].configs
+    assert config["File"]["Name"] == f"{mount.split(':')[1]}/a.ini"
+
+
+def test_source_code_is_copied_into_a_pulled_image(repo):
+    repo.write({"site/package.json": "{}"})
+
+    repo.adapt({"web": {"image": "node:22", "volumes": ["./site:/my $$site"]}})
+
+    build = repo.model.builds["web"]
+    assert build.context == repo.folder / "site"
+    assert build.dockerfile_inline.splitlines() == [
+        "FROM node:22",
+        'COPY [".", "/my $site"]',
+    ]
+
+
+@pytest.mark.parametrize(("context", "flag"), [(".", ""), ("php", "--from=mounted ")])
+def test_a_dockerfile_without_the_source_code_is_extended(repo, context, flag):
+    text = (
+        "FROM php AS dev\nCOPY composer.json /app/\nRUN echo $HOME\nFROM dev AS other"
+    )
+    repo.write({f"{context}/Dockerfile": text})
+
+    repo.adapt(
+        {"web": {"build": {"context": context, "target": "dev"}, "volumes": [".:/app"]}}
+    )
+
+    build = repo.model.builds["web"]
+    assert (
+        build.dockerfile_inline.strip() == f'{text}\nFROM dev\nCOPY {flag}[".", "/app"]'
+    )
+    assert build.target == ""
+    assert "The Dockerfile of 'web' does not copy '.'" in repo.draft.warnings[0]
+
+
+def test_other_mounts_keep_their_variables_and_options(repo):
+    long_form = {
+        "type": "volume",
+        "source": "db",
+        "target": "/db",
+        "volume": {"nocopy": True},
+    }
+    volumes = [".:/app", "${FILES:-files}:/files", long_form]
+    web = {"build": ".", "volumes": volumes, "tmpfs": ["/scratch"]}
+
+    services = repo.adapt({"web": web}, volumes={"files": None, "db": None})
+
+    expected = {"/files": "app_files", "/db": "app_db", "/scratch": "tmpfs"}
+    assert list_mounts(services["web"]) == expected
+    assert "${FILES:-files}" in repo.override
+    assert '"nocopy": true' in repo.override
+
+
+def test_volumes_for_dependencies_and_home_folders_are_removed(repo):
+    volumes = [
+        ".:/app",
+        "/app/node_modules",
+        "gems:/usr/local/bundle",
+        "~/.aws:/aws:ro",
+    ]
+
+    services = repo.adapt(
+        {"web": {"build": ".", "volumes": volumes}}, volumes={"gems": None}
+    )
+
+    assert services["web"].mounts == []
+    assert [notice for notice in repo.model.warnings if not notice.is_harmless] == []
+
+
+def test_a_volume_that_passes_build_output_to_a_server_stays(repo):
+    web = {"build": ".", "volumes": [".:/app", "site:/app/dist"]}
+    proxy = {"image": "nginx", "volumes": ["site:/www:ro"]}
+
+    services = repo.adapt({"web": web, "proxy": proxy}, volumes={"site": None})
+
+    assert list_mounts(services["web"]) == {"/app/dist": "app_site"}
+
+
+@pytest.mark.parametrize("files", [{"media/.gitkeep": ""}, {".gitignore": "media/"}])
+def test_uploads_inside_the_source_tree_get_a_shared_volume(repo, files):
+    repo.write(files)
+    web = {"build": ".", "volumes": [".:/app"]}
+    proxy = {"image": "nginx", "volumes": ["./media:/www:ro"]}
+
+    services = repo.adapt({"web": web, "proxy": proxy})
+
+    assert list_mounts(services["web"]) == {"/app/media": "app_media"}
+    assert list_mounts(services["proxy"]) == {"/www": "app_media"}
+
+
+def test_a_data_folder_with_committed_files_becomes_a_volume(repo):
+    repo.write({"uploads/default.png": "png"})
+
+    services = repo.adapt(
+        {"web": {"build": ".", "volumes": ["./uploads:/app/uploads"]}}
+    )
+
+    assert list_mounts(services["web"]) == {"/app/uploads": "app_uploads"}
+
+
+def test_a_dotenv_in_the_source_tree_becomes_an_env_file(repo):
+    repo.write({".env": "KEY=value"})
+
+    services = repo.adapt({"web": {"build": ".", "volumes": [".:/app"]}})
+
+    assert services["web"].environment == ["KEY=value"]
+
+
+def test_an_sqlite_database_in_the_source_tree_gets_a_warning(repo):
+    environment = {"DATABASE_URL": "sqlite:///db.sqlite3"}
+
+    repo.adapt(
+        {"web": {"build": ".", "volumes": [".:/app"], "environment": environment}}
+    )
+
+    assert "SQLite" in repo.draft.warnings[0]
