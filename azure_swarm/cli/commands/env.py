@@ -22,7 +22,13 @@ import sys
 from azure_swarm import compose, operate
 from azure_swarm.cli.commands import JSON, Command, Option, Subject
 from azure_swarm.compose import documents, env_editing, env_sources
-from azure_swarm.operate import env_settings, messages, settings_files, terminal
+from azure_swarm.operate import (
+    env_settings,
+    messages,
+    program_values,
+    settings_files,
+    terminal,
+)
 from azure_swarm.operate.deployment import runs
 from azure_swarm.operate.stacks import Stack
 
@@ -122,6 +128,10 @@ class _Files:
         content = self._open(file).make_with(name, _read_value(name))
         if name in settings_files.parse(self._stack.settings["variables"]):
             terminal.log(f"The stack also sets variables.{name}, which overrides .env.")
+        stack = self._stack
+        passed = program_values.read(stack.project.folder, stack.name, stack.settings)
+        if name in passed.variables:
+            terminal.log(f"The program passes {name}, which overrides .env.")
         return {file: content}
 
     def plan_removal(self, name: str, path: str) -> _Changes:
