@@ -1,0 +1,5 @@
+"""The entry point for gunicorn."""
+
+from django.core import wsgi
+
+application = wsgi.get_wsgi_application()
