@@ -12,7 +12,7 @@ import shlex
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from azure_swarm.compose import conversion
+from azure_swarm.compose import conversion, model
 
 _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?-([^}$]*))?\})")
 _FLAGS = re.compile(r"^(--\S+\s+)+")
@@ -46,6 +46,28 @@ class Stage:
     """The paths of the build context that reach this stage, also through other stages."""
 
 
+def find_build(project: model.Project, name: str) -> conversion.Build | None:
+    """Return the build of a service's image, which another service may define."""
+    service = project.services[name]
+    namesakes = [
+        other
+        for other in project.services.values()
+        if "image" in service and other.get("image") == service["image"]
+    ]
+    build = next(
+        (keys["build"] for keys in (service, *namesakes) if "build" in keys), None
+    )
+    if build is None:
+        return None
+    return conversion.Build(
+        context=pathlib.Path(build["context"]),
+        dockerfile=build.get("dockerfile", "Dockerfile"),
+        args={key: value for key, value in build.get("args", {}).items() if value},
+        target=build.get("target", ""),
+        dockerfile_inline=build.get("dockerfile_inline", ""),
+    )
+
+
 def read_text(build: conversion.Build) -> str:
     """Return the text of a build's Dockerfile, or raise an `OSError`."""
     file = build.context / build.dockerfile
@@ -61,8 +83,15 @@ def read_stage(build: conversion.Build) -> Stage:
         return Stage(is_complete=False)
 
 
-def names_source(build: conversion.Build, path: str) -> bool:
-    """True if a `COPY` or `ADD` in any stage names a path of the context, or a pattern for it."""
+def is_copied(project: model.Project, context: pathlib.Path, path: str) -> bool:
+    """True if a `COPY` or `ADD` in a build of this context names a path, or a pattern for it."""
+    builds = filter(None, [find_build(project, name) for name in project.services])
+    return any(
+        _names_source(build, path) for build in builds if build.context == context
+    )
+
+
+def _names_source(build: conversion.Build, path: str) -> bool:
     with contextlib.suppress(OSError, ValueError, IndexError):
         for keyword, arguments in _list_instructions(read_text(build)):
             if keyword not in ("COPY", "ADD") or "--from=" in arguments:

@@ -5,7 +5,7 @@ import pathlib
 import posixpath
 import re
 
-from azure_swarm.compose import errors, model
+from azure_swarm.compose import dockerfiles, errors, model
 
 _WILDCARDS = {"**": "(.*/)?", "**/": "(.*/)?", "*": "[^/]*", "?": "[^/]"}
 # Wildcards, a set of characters, an escaped character, or any other one.
@@ -127,10 +127,10 @@ def warn_of_private_files(project: model.Project) -> None:
             continue
         for path, content in _list_private(project, context).items():
             if path not in ignored:
-                reason = (
-                    f"can copy {path} into the image, with {content}; "
-                    f"add the line '{escape(path)}' to {file}"
-                )
+                advice = f"add the line '{escape(path)}' to {file}"
+                if dockerfiles.is_copied(project, context, path):
+                    advice = f"remove it from the Dockerfile's COPY, and then {advice}"
+                reason = f"can copy {path} into the image, with {content}; {advice}"
                 project.warn(("services", name, "build"), reason)
 
 

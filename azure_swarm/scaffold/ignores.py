@@ -2,15 +2,18 @@
 
 import os
 import pathlib
+import re
 import subprocess
 from collections.abc import Iterable, Sequence
 
 from azure_swarm import compose, operate, user_files
 from azure_swarm.compose import dockerfiles, dockerignore
-from azure_swarm.scaffold import images
 
 Lines = dict[pathlib.Path, list[str]]
 """The lines that files lack."""
+_PASSWORD = re.compile(
+    "PASS|PWD|SECRET|TOKEN|KEY|CREDENTIAL|URL|DSN|CONNECTION", re.IGNORECASE
+)
 _LOCAL = (
     ".venv",
     ".dockerfiles",
@@ -55,8 +58,18 @@ def plan(project: compose.Project, target: pathlib.Path, own: Iterable[str]) -> 
 
 
 def list_tracked(project: compose.Project, folder: pathlib.Path) -> list[str]:
-    """List the private files that git tracks, relative to a folder."""
-    paths = [os.path.relpath(file, folder) for file in list_private(project)]
+    """List the files that git tracks and that seem to have passwords, relative to a folder."""
+    variables = {use.file.resolve(): use.values for use in project.env_uses}
+
+    def may_have_passwords(file: pathlib.Path) -> bool:
+        if file not in variables:
+            return True
+        return any(
+            value and _PASSWORD.search(name) for name, value in variables[file].items()
+        )
+
+    files = filter(may_have_passwords, list_private(project))
+    paths = [os.path.relpath(file, folder) for file in files]
     return [path for path in paths if ask_git(folder, "ls-files", "--", path)]
 
 
@@ -88,11 +101,7 @@ def _is_wanted(
     }
     # Symfony and Vite read a committed .env, which `COPY . .` brings along.
     is_committed = path == ".env" and ask_git(context, "ls-files", "--", path)
-    builds = [images.find_build(project, name) for name in project.services]
-    is_copied = any(
-        build.context == context and dockerfiles.names_source(build, path)
-        for build in filter(None, builds)
-    )
+    is_copied = dockerfiles.is_copied(project, context, path)
     return bool(exceptions or is_committed or is_copied)
 
 

@@ -25,33 +25,11 @@ _NOT_CODE = (
 )
 
 
-def find_build(project: compose.Project, name: str) -> compose.Build | None:
-    """Return the build of a service's image, which another service may define."""
-    service = project.services[name]
-    namesakes = [
-        other
-        for other in project.services.values()
-        if "image" in service and other.get("image") == service["image"]
-    ]
-    build = next(
-        (keys["build"] for keys in (service, *namesakes) if "build" in keys), None
-    )
-    if build is None:
-        return None
-    return compose.Build(
-        context=pathlib.Path(build["context"]),
-        dockerfile=build.get("dockerfile", "Dockerfile"),
-        args={key: value for key, value in build.get("args", {}).items() if value},
-        target=build.get("target", ""),
-        dockerfile_inline=build.get("dockerfile_inline", ""),
-    )
-
-
 def contains(
     project: compose.Project, name: str, path: pathlib.Path, target: str
 ) -> bool:
     """True if a service's Dockerfile puts the files of a local path where they are mounted."""
-    build = find_build(project, name)
+    build = dockerfiles.find_build(project, name)
     if build is None:
         return False
     ignore_file = dockerignore.find_file(
@@ -102,7 +80,7 @@ def add_copies(
     """List the entries of a build that adds local folders to a service's image."""
     service = project.services[name]
     path = ("services", name, "build")
-    build = find_build(project, name)
+    build = dockerfiles.find_build(project, name)
     root = pathlib.Path(os.path.commonpath(list(copies)))
     if build is None:
         lines = [f"FROM {service.get('image')}"]

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.compose import conversion, local_folders, model
+from azure_swarm.compose import conversion, dockerfiles, local_folders, model
 from azure_swarm.engine_api import homes
 from azure_swarm.scaffold import choices, ignores, images, override
 from azure_swarm.scaffold.override import Entry
@@ -147,7 +147,7 @@ def _choose_actions(
     volumes = [
         volume
         for volume in project.services[name]["volumes"]
-        if "tmpfs" not in volume["place"].path[2:]
+        if volume["place"].key == "volumes"
     ]
     chosen = [
         _Choice(item, _choose_action(project, name, item, data)) for item in volumes
@@ -285,7 +285,7 @@ def _pass_dotenv(
     """Pass on the `.env` that an application has read from its mounted source tree."""
     if any(use.service == name for use in project.env_uses):
         return
-    if images.find_build(project, name) is None and not project.services[name].get(
+    if dockerfiles.find_build(project, name) is None and not project.services[name].get(
         "command"
     ):
         # A web server such as nginx serves the files, and does not run them.

@@ -61,14 +61,16 @@ def _list_plausible(model: compose.StackSpec, services: list[str]) -> list[str]:
     """List the services that may be the entry point. A reverse proxy precedes all others."""
     if proxies := [key for key in services if _is_called(model, key, _PROXY)]:
         return proxies
-    if not model.builds:
-        return services
+    return [key for key in services if may_be_website(model, key)]
+
+
+def may_be_website(model: compose.StackSpec, key: str) -> bool:
+    """True if a web service seems to be for the application's users."""
+    if _is_called(model, key, _INTERNAL):
+        return False
     # Beside the team's own images, an unknown image is more likely a tool than the website.
-    return [
-        key
-        for key in services
-        if model.built_by.get(key, key) in model.builds or _WEB_NAME.search(key)
-    ]
+    is_own = not model.builds or model.built_by.get(key, key) in model.builds
+    return is_own or bool(_WEB_NAME.search(key)) or _is_called(model, key, _PROXY)
 
 
 def _is_called(model: compose.StackSpec, key: str, pattern: re.Pattern[str]) -> bool:

@@ -7,7 +7,7 @@ from azure_swarm import compose
 from azure_swarm.components.swarm import untracked_files, update_order
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service, homes, roles
-from azure_swarm.scaffold import kinds, override, trial
+from azure_swarm.scaffold import kinds, override, ports, trial
 from azure_swarm.scaffold.override import Entry
 
 _SWITCHED_OFF = {"1": "0", "true": "false", "True": "False", "on": "off", "yes": "no"}
@@ -53,6 +53,8 @@ def _check_releases(model: compose.StackSpec, adaptation: override.Adaptation) -
     unchecked = []
     writers = []
     for key in update_order.list_web_services(model):
+        if not ports.may_be_website(model, key):
+            continue
         service = Service(model.services[key])
         if not update_order.has_health_check(model, key):
             unchecked.append(key)

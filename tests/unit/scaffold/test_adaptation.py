@@ -143,6 +143,14 @@ def test_suggestions_alone_do_not_tie_the_override_file_to_a_service(repo):
     assert list(repo.adapt_again().application.model.services) == ["renamed"]
 
 
+def test_an_object_store_is_not_advised_to_share_its_volume(repo):
+    store = {"image": "minio/minio", "ports": ["9000:9000"], "volumes": ["data:/data"]}
+
+    repo.adapt({"web": CHECKED, "files": store}, volumes={"data": None})
+
+    assert (repo.draft.entries, repo.draft.warnings) == ([], [])
+
+
 def test_a_command_that_may_exit_is_named_and_can_become_a_job(repo):
     report = {"build": ".", "command": "python report.py"}
     worker = {"build": ".", "command": "celery -A app worker"}

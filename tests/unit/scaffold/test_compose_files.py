@@ -67,7 +67,7 @@ def test_several_equal_candidates_are_refused(repo, monkeypatch):
     monkeypatch.setenv(hints.VARIABLE, '{"program": "azure-swarm"}')
 
     with pytest.raises(
-        operate.ToolError, match="Candidates: a/compose.yaml, b/compose.yaml"
+        operate.ToolError, match=r"Candidates: a/compose\.yaml, b/compose\.yaml"
     ):
         choose(repo, {"a/compose.yaml": WHOLE, "b/compose.yaml": WHOLE})
 

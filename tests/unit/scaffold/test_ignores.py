@@ -81,6 +81,31 @@ def test_a_committed_dotenv_is_not_excluded(loaded, tmp_path):
     assert lines[tmp_path / ".dockerignore"] == [".git"]
 
 
+@pytest.mark.parametrize(
+    ("text", "named"), [("PORT=80", []), ("DB_PASSWORD=x", [".env"])]
+)
+def test_a_committed_env_file_is_named_if_it_has_passwords(repo, text, named):
+    repo.write({".env": text, "compose.yaml": "services: {web: {image: a}}"})
+    subprocess.run(["git", "add", "."], cwd=repo.folder, check=True)
+    project = compose.load([repo.folder / "compose.yaml"], "app", environment={})
+
+    assert ignores.list_tracked(project, repo.folder) == named
+
+
+def test_the_preview_does_not_advise_an_exclusion_that_breaks_the_build(repo):
+    repo.write(
+        {".env": "A=1", ".dockerignore": ".git", "Dockerfile": "FROM x\nCOPY .env /"}
+    )
+
+    repo.adapt({"web": {"build": "."}})
+
+    (notice,) = repo.model.warnings
+    assert (
+        "remove it from the Dockerfile's COPY, and then add the line '.env'"
+        in notice.reason
+    )
+
+
 def test_git_then_ignores_all_private_files(loaded, tmp_path):
     subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
     (tmp_path / ".gitignore").write_text("*.env\n")
