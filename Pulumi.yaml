@@ -38,7 +38,8 @@ config:
     type: array
     items: {type: string}
     description: >-
-      The applications to deploy, each as name=path of its compose file. Paths are relative to the project.
+      The applications to deploy, each as name=path of its compose file. Paths are relative to the project. To merge
+      several files, as `docker compose -f` does, repeat the name.
     default: ["shop=examples/shop/compose.yaml"]
   imagesFrom:
     type: string
