@@ -11,6 +11,7 @@ import urllib.parse
 import urllib.request
 
 import pytest
+import yaml
 
 from tests import load, waiting
 from tests.e2e import environment
@@ -22,8 +23,18 @@ def user(tmp_path_factory):
     folder = tmp_path_factory.mktemp("first-hour")
     with team.create(folder, f"azsw-hour-{os.getpid()}") as created:
         environment.check_health_seldom(created.repository)
-        created.run("git", "commit", "--all", "--message=Check seldom")
+        write_for_laptop(created.repository / "compose.yaml")
+        created.run("git", "commit", "--all", "--message=Develop on a laptop")
         yield created
+
+
+def write_for_laptop(file):
+    """Give `web` a source mount, and remove its `deploy` section."""
+    content = yaml.safe_load(file.read_text())
+    web = content["services"]["web"]
+    web["volumes"] = [".:/app"]
+    del web["deploy"]
+    file.write_text(yaml.safe_dump(content, sort_keys=False))
 
 
 @pytest.fixture(scope="module")
@@ -100,13 +111,14 @@ def test_git_sees_only_what_is_to_be_committed(user, url):
         "?? deploy/Pulumi.test.yaml",
         "?? deploy/Pulumi.yaml",
         "?? deploy/__main__.py",
+        "?? deploy/compose.override.yaml",
         "?? deploy/pytest.ini",
         "?? deploy/requirements.txt",
         "?? deploy/test_stacks.py",
     ]
 
 
-def test_a_new_version_loses_no_request(user, url):
+def test_a_new_version_loses_no_request_without_a_deploy_section(user, url):
     program = user.repository / "notes.py"
     program.write_text(program.read_text().replace('"first"', '"second"'))
     requests = [("GET", "/", None), ("GET", "/notes", None)]
