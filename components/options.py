@@ -151,7 +151,7 @@ class AccessOptions(inputs.Options):
         """The public keys of each operator, without comments."""
         keys = {}
         for name, pasted in self.operators.items():
-            lines = ssh_keys.list_lines(pasted)
+            lines = ssh_keys.list_pasted_keys(pasted)
             keys[name] = [ssh_keys.strip_comment(line) for line in lines]
         return keys
 
@@ -176,7 +176,7 @@ class AccessOptions(inputs.Options):
                 yield inputs.Conflict(field, _PUBLIC_KEY, pasted)
                 continue
 
-            for line in ssh_keys.list_lines(pasted) or [""]:
+            for line in ssh_keys.list_pasted_keys(pasted) or [""]:
                 owner = owners.setdefault(ssh_keys.strip_comment(line), name)
                 if not ssh_keys.is_public_key(line):
                     yield inputs.Conflict(field, _PUBLIC_KEY, line)

@@ -42,8 +42,15 @@ _JUMP_COMMAND = (
 def list_lines(pasted: str | Sequence[str]) -> list[str]:
     """List the keys in a text, as GitHub serves them, or in several texts."""
     text = pasted if isinstance(pasted, str) else "\n".join(pasted)
-    lines = [line.strip() for line in text.splitlines() if line.strip()]
-    return [key for line in lines for key in _split_folded(line)]
+    return [line.strip() for line in text.splitlines() if line.strip()]
+
+
+def list_pasted_keys(pasted: str | Sequence[str]) -> list[str]:
+    """List an operator's keys, even if YAML has folded several of them into one line.
+
+    This does not suit a CA's key, whose comment contains its predecessor.
+    """
+    return [key for line in list_lines(pasted) for key in _split_folded(line)]
 
 
 def _split_folded(line: str) -> list[str]:
