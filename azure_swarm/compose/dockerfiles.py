@@ -38,12 +38,18 @@ class Stage:
     """False if the base image or a path depends on something outside the Dockerfile."""
     has_health_check: bool = False
     """True if the Dockerfile has a `HEALTHCHECK`. That of the base image is unknown."""
-    command: str = ""
-    """The arguments of the last `CMD`, as written."""
+    launchers: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """The arguments of the last `ENTRYPOINT` and of the last `CMD`, by keyword."""
     workdir: str = "."
     """The working directory. It is relative while it depends on the base image."""
     copies: tuple[Copy, ...] = ()
     """The paths of the build context that reach this stage, also through other stages."""
+
+    @property
+    def command(self) -> str:
+        """The entrypoint and the command as one line, without those of the base image."""
+        texts = [self.launchers.get(keyword, "") for keyword in ("ENTRYPOINT", "CMD")]
+        return " ".join(re.findall(r'[^\s\[\]",]+', " ".join(texts)))
 
 
 def find_build(project: model.Project, name: str) -> conversion.Build | None:
@@ -86,23 +92,22 @@ def read_stage(build: conversion.Build) -> Stage:
 def is_copied(project: model.Project, context: pathlib.Path, path: str) -> bool:
     """True if a `COPY` or `ADD` in a build of this context names a path, or a pattern for it."""
     builds = filter(None, [find_build(project, name) for name in project.services])
-    return any(
-        _names_source(build, path) for build in builds if build.context == context
-    )
+    patterns: set[str] = set()
+    for build in builds:
+        if build.context == context:
+            patterns.update(list_sources(build))
+    return any(fnmatch.fnmatch(path, pattern) for pattern in patterns - {"*"})
 
 
-def _names_source(build: conversion.Build, path: str) -> bool:
+def list_sources(build: conversion.Build) -> Iterator[str]:
+    """List the paths and patterns in the build context that any stage copies."""
     with contextlib.suppress(OSError, ValueError, IndexError):
         for keyword, arguments in _list_instructions(read_text(build)):
-            if keyword not in ("COPY", "ADD") or "--from=" in arguments:
-                continue
-            *sources, _ = _split_paths(_FLAGS.sub("", arguments), Stage())
-            patterns = {
-                posixpath.normpath(source).lstrip("/") for source in sources
-            } - {"*"}
-            if any(fnmatch.fnmatch(path, pattern) for pattern in patterns):
-                return True
-    return False
+            if keyword in ("COPY", "ADD") and not re.search(
+                "--from=|<<|://", arguments
+            ):
+                *sources, _ = _split_paths(_FLAGS.sub("", arguments), Stage())
+                yield from (posixpath.normpath(path).lstrip("/") for path in sources)
 
 
 def _find_stage(text: str, build: conversion.Build) -> Stage:
@@ -136,8 +141,8 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
             stage.is_complete &= known == paths
         elif keyword == "HEALTHCHECK":
             stage.has_health_check = arguments.upper() != "NONE"
-        elif keyword == "CMD":
-            stage.command = arguments
+        elif keyword in ("ENTRYPOINT", "CMD"):
+            stage.launchers = {**stage.launchers, keyword: arguments}
         elif keyword == "WORKDIR":
             folder = _expand(arguments.strip("\"'"), stage.variables)
             stage.workdir = posixpath.join(stage.workdir, folder)

@@ -250,7 +250,8 @@ class _Loader:
         active = {"", *project.services}
         for notice in self._notices:
             # Files also have services that are inactive, or that nobody extends.
-            if self._users[notice.file, notice.service] & active:
+            is_used = self._users[notice.file, notice.service] & active
+            if is_used and not overrides.is_replaced(notice, files):
                 project.add(notice)
         normalization.normalize(project)
         overrides.warn_of_lost_data(project, self._removals)

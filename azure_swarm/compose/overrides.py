@@ -3,10 +3,11 @@
 import dataclasses
 import json
 import posixpath
-from collections.abc import Iterable, Iterator
+import re
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-from azure_swarm.compose import data_folders, documents, model
+from azure_swarm.compose import data_folders, documents, errors, model
 from azure_swarm.engine_api import homes
 
 
@@ -29,6 +30,20 @@ def list_removals(
         if any(tagged == path[: len(tagged)] for tagged in document.replaced):
             for volume in service.get("volumes", []):
                 yield Removal(document, name, volume)
+
+
+def is_replaced(notice: model.Notice, files: Sequence[documents.Document]) -> bool:
+    """True if a notice is about a value that the tag of a later file replaces."""
+    paths = [str(document.file) for document in files]
+    if notice.file not in paths:
+        return False
+    later = [
+        file
+        for file in files[paths.index(notice.file) :]
+        if str(file.file) != notice.file
+    ]
+    keys = [errors.dotted(path) for document in later for path in document.replaced]
+    return any(re.match(rf"{re.escape(key)}($|[.\[])", notice.full_key) for key in keys)
 
 
 def warn_of_lost_data(project: model.Project, removals: Iterable[Removal]) -> None:

@@ -7,7 +7,8 @@ compose_files  finds the compose files, and chooses those to deploy
 choices        chooses the name and the region, and asks questions
 draft          tries the application with its override file before anything is written
 adaptation     decides the override file's entries, with `kinds`, `mounts` and `images`
-suggestions    finds the remaining risks, and the lines that the team may enable
+suggestions    finds the remaining risks and their remedies, with `development`
+build_risks    finds the files and variables that a build is missing
 override       formats the override file
 ports          chooses the public ports
 shapes         chooses the hosts

@@ -16,9 +16,18 @@ _NAME = re.compile(
     r"(.*[._-])?(docker-)?compose([._-].*)?\.ya?ml|(local|prod(uction)?|staging)\.ya?ml"
 )
 _PRODUCTION = re.compile(r"(^|[/._-])prod(uction)?[/._-]")
+_DEPLOYMENT = re.compile(r"[._-]deploy[._-]")
 _OVERRIDE = re.compile(r"(docker-)?compose\.override\.ya?ml")
 _SERVICES = re.compile(rb"^(\xef\xbb\xbf)?(services|include)\s*:", re.MULTILINE)
-_SKIPPED = (".devcontainer", ".git", ".github", ".venv", "node_modules", "vendor")
+_SKIPPED = (
+    ".devcontainer",
+    ".git",
+    ".github",
+    ".venv",
+    "node_modules",
+    "obj",
+    "vendor",
+)
 _DEEPEST = 2
 
 
@@ -92,7 +101,9 @@ def choose(root: pathlib.Path, ask: choices.Ask) -> list[pathlib.Path]:
 def _list_production(
     root: pathlib.Path, files: Sequence[pathlib.Path]
 ) -> list[pathlib.Path]:
-    return [file for file in files if _PRODUCTION.search(str(file.relative_to(root)))]
+    """List the files that are named for production, or else those named for deployment."""
+    named = [file for file in files if _PRODUCTION.search(str(file.relative_to(root)))]
+    return named or [file for file in files if _DEPLOYMENT.search(file.name)]
 
 
 def _choose_without_default(root: pathlib.Path) -> pathlib.Path:

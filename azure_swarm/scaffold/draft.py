@@ -7,7 +7,15 @@ from typing import Any, TypeVar
 
 from azure_swarm import compose
 from azure_swarm.compose import sections
-from azure_swarm.scaffold import adaptation, choices, override, suggestions, trial
+from azure_swarm.scaffold import (
+    adaptation,
+    build_risks,
+    choices,
+    override,
+    ports,
+    suggestions,
+    trial,
+)
 
 _T = TypeVar("_T")
 
@@ -43,11 +51,30 @@ def create(
 
     project = allow_outside(lambda: trial.load(name, files, settings))
     changes = adaptation.plan(project, ask)
-    file = scratch / override.FILE
-    file.write_text(override.format_entries(changes.entries), encoding="utf-8")
+    merged = [*files, scratch / override.FILE]
 
-    merged = [*files, file]
-    application = allow_outside(lambda: trial.read(name, merged, settings))
+    def read_adapted() -> trial.Application:
+        merged[-1].write_text(
+            override.format_entries(changes.entries), encoding="utf-8"
+        )
+        return allow_outside(lambda: trial.read(name, merged, settings))
+
+    application = read_adapted()
+    # An existing project has chosen its ports already.
+    if "publicPorts" not in settings and (
+        published := list(ports.publish_entry_point(application.model))
+    ):
+        changes.entries += published
+        application = read_adapted()
     suggested = suggestions.plan(application)
     entries = [*changes.entries, *suggested.entries]
-    return Draft(application, merged, entries, [*changes.warnings, *suggested.warnings])
+    return Draft(
+        application,
+        merged,
+        entries,
+        [
+            *changes.warnings,
+            *suggested.warnings,
+            *build_risks.list_warnings(application),
+        ],
+    )

@@ -87,8 +87,8 @@ def add_copies(
         yield Entry(("services", name, "image"), None, tag=override.RESET)
         yield Entry((*path, "context"), _write_path(project, root))
         origin = ""
-    elif "build" not in service:
-        # The service that builds this image adds the folders.
+    elif "build" not in service or not _has_dockerfile(build):
+        # The service that builds this image adds the folders, or is refused.
         return
     else:
         lines = dockerfiles.read_text(build).splitlines()
@@ -108,6 +108,10 @@ def add_copies(
         lines.append(f"COPY {origin}{paths}")
     text = "\n".join(line for line in lines if line.strip())
     yield Entry((*path, "dockerfile_inline"), override.escape(text))
+
+
+def _has_dockerfile(build: compose.Build) -> bool:
+    return bool(build.dockerfile_inline) or (build.context / build.dockerfile).is_file()
 
 
 def _write_path(project: compose.Project, folder: pathlib.Path) -> str:

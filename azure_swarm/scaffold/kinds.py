@@ -8,6 +8,7 @@ import re
 from typing import Any
 
 from azure_swarm import compose
+from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import names, roles
 
 _TOOL = re.compile(
@@ -28,6 +29,10 @@ _MIGRATION = re.compile(
 )
 _SETUP = re.compile(
     r"(^|[_-])(init|setup|prestart|bootstrap|create.?buckets?)($|[_-])|^minio/mc$"
+)
+# The default command of these images is a shell or an interpreter, which exits at once.
+_BARE_IMAGE = re.compile(
+    r"(.*/)?(node|python|ruby|golang|debian|ubuntu|alpine|busybox)([:@].*)?"
 )
 _NEVER_ENDS = re.compile(r"tail -f|sleep infinity|while (true|:)")
 _STEP_SEPARATOR = re.compile(r"&&|;|\n")
@@ -58,6 +63,9 @@ def find_kind(project: compose.Project, name: str) -> Kind | None:
     is_test = _TEST.search(titles[0]) or "selenium/" in titles[1]
     if is_test and not ("build" in service and service.get("ports")):
         return Kind.TEST
+    if _has_no_command(project, name) and not service.get("ports"):
+        # Its image may fill a volume for a service that waits for it.
+        return Kind.SETUP if _is_needed(project, name) else Kind.TOOL
     if _is_server(project, name):
         return None
     if _SHELL_NAME.fullmatch(name) and is_unexplained(project, name):
@@ -77,9 +85,25 @@ def find_kind(project: compose.Project, name: str) -> Kind | None:
 def is_unexplained(project: compose.Project, name: str) -> bool:
     """True if nothing shows whether a service keeps running, or exits when it is done."""
     service = project.services[name]
-    is_needed = any(name in needs for needs in project.dependencies.values())
     has_policy = service.get("restart") or service.get("deploy")
-    return not (is_needed or has_policy or _is_server(project, name))
+    return not (_is_needed(project, name) or has_policy or _is_server(project, name))
+
+
+def _is_needed(project: compose.Project, name: str) -> bool:
+    return any(name in needs for needs in project.dependencies.values())
+
+
+def _has_no_command(project: compose.Project, name: str) -> bool:
+    """True if a service would only start the interpreter of a language's image."""
+    service = project.services[name]
+    image = service.get("image", "")
+    command = get_command(service)
+    if build := dockerfiles.find_build(project, name):
+        stage = dockerfiles.read_stage(build)
+        image = stage.base
+        command = command or stage.command
+    is_for_swarm = "deploy" in service
+    return not command and not is_for_swarm and bool(_BARE_IMAGE.fullmatch(image))
 
 
 def _is_server(project: compose.Project, name: str) -> bool:

@@ -35,6 +35,8 @@ _MANIFESTS = (
     "pyproject.toml",
     "requirements.txt",
 )
+_HOME = re.compile(r"(^|'source': ')(~|\$\{?(HOME|APPDATA|USERPROFILE)\b)")
+_FILE_SUFFIXES = (*images.CODE_SUFFIXES, ".json", ".lock", ".toml")
 _MOST_FILES = 50
 
 
@@ -49,7 +51,7 @@ class _Action(enum.Enum):
     HIDES_IMAGE = (
         "The volume at {} is removed, because it would hide the image's files."
     )
-    HOME = "The mount of {} is removed, because it is on the developer's machine."
+    HOME = "The mount at {} is removed, because it is in the developer's home folder."
     READ_ONLY = "The hosts get a read-only copy of {}."
     DATA = "A volume replaces {}, and starts without the local files."
 
@@ -62,6 +64,8 @@ class _Choice:
     @property
     def title(self) -> str:
         """The local path as the file has it, or else the path in the container."""
+        if self.action is _Action.HOME:
+            return str(self.volume["target"])
         return str(getattr(self.volume.get("source"), "written", self.volume["target"]))
 
 
@@ -69,13 +73,33 @@ def plan(project: compose.Project, ask: choices.Ask) -> override.Adaptation:
     """Return the entries that remove, copy or replace the services' local mounts."""
     data = _name_data_folders(project, ask)
     adaptation = override.Adaptation()
-    for name in project.services:
-        chosen = _choose_actions(project, name, data)
+    by_service = {
+        name: _choose_actions(project, name, data) for name in project.services
+    }
+    for name, chosen in by_service.items():
         if any(choice.action is not _Action.KEEP for choice in chosen):
             adaptation.entries += _list_entries(project, name, chosen, data)
-            adaptation.warnings += _list_warnings(project, name, chosen)
+    adaptation.warnings += _list_extended(project, by_service)
     adaptation.entries += [Entry(("volumes", key), {}) for key in data.values()]
     return adaptation
+
+
+def _list_extended(
+    project: compose.Project, chosen: Mapping[str, list[_Choice]]
+) -> Iterator[str]:
+    """Warn of the builds whose Dockerfile the override file repeats."""
+    names = []
+    for name, own in chosen.items():
+        if "build" in project.services[name] and _Action.COPY in [
+            each.action for each in own
+        ]:
+            names.append(name)
+    if names:
+        yield (
+            f"The Dockerfile of {', '.join(names)} does not copy the mounted source code, so "
+            "the override file has an extended copy of it. Check that the image installs the "
+            "application's dependencies, or the service may not start."
+        )
 
 
 def _find_local(volume: _Volume) -> pathlib.Path | None:
@@ -111,7 +135,7 @@ def _name_data_folders(
         if _is_code(project, folder):
             uploads = _find_uploads(project, folder)
             folders += [uploads] if uploads and uploads not in written else []
-        elif is_data or target.startswith("/var/lib/"):
+        elif is_data or posixpath.dirname(target) == "/var/lib":
             folders.append(folder)
 
     keys: dict[pathlib.Path, str] = {}
@@ -134,7 +158,11 @@ def _find_uploads(project: compose.Project, code: pathlib.Path) -> pathlib.Path 
     """Return the folder in a source tree that is for uploads, by its name and by git."""
     for path in _UPLOADS:
         if os.path.isdir(code / path):
-            if not _has_files(project, code / path):
+            # Django's media folder is for uploads even if it has sample files.
+            is_certain = path == "uploads" or (
+                path == "media" and (code / "manage.py").exists()
+            )
+            if is_certain or not _has_files(project, code / path):
                 return code / path
         elif "/" not in path and ignores.ask_git(code, "check-ignore", f"{path}/"):
             return code / path
@@ -170,12 +198,11 @@ def _choose_action(
 ) -> _Action:
     path = _find_local(volume)
     if path is None:
-        is_home = isinstance(volume.get("source"), model.LocalPath)
-        return _Action.HOME if is_home else _Action.KEEP
+        return _Action.HOME if _HOME.search(str(_get_written(volume))) else _Action.KEEP
     if path in data:
         return _Action.DATA
     has_files = _has_files(project, path)
-    is_file = os.path.isfile(path) and path.suffix in images.CODE_SUFFIXES
+    is_file = os.path.isfile(path) and path.suffix in _FILE_SUFFIXES
     if (has_files or is_file) and images.contains(
         project, name, path, volume["target"]
     ):
@@ -291,36 +318,14 @@ def _pass_dotenv(
         # A web server such as nginx serves the files, and does not run them.
         return
     for folder in folders:
-        if any((folder / file).is_file() for file in (".env", ".env.example")):
+        if any(folder.glob(".env*")) or (folder / "artisan").exists():
             path = override.escape(_show_path(project, folder / ".env"))
-            is_required = not project.services[name].get("environment")
             reason = (
                 f"The image does not contain {path}, so the service gets its variables."
             )
-            value = [{"path": path, "required": is_required}]
+            value = [{"path": path, "required": False}]
             yield Entry(("services", name, "env_file"), value, reason)
             return
-
-
-def _list_warnings(
-    project: compose.Project, name: str, chosen: list[_Choice]
-) -> Iterator[str]:
-    service = project.services[name]
-    settings = " ".join(filter(None, service.get("environment", {}).values()))
-    for choice in chosen:
-        folder = pathlib.Path(choice.volume.get("source", ""))
-        if choice.action is _Action.COPY and "build" in service:
-            yield (
-                f"The Dockerfile of '{name}' does not copy '{choice.title}', so the override "
-                "file has an extended copy of it. Check that the image installs the "
-                "application's dependencies, or the service may not start."
-            )
-        is_code = choice.action in (_Action.IN_IMAGE, _Action.COPY)
-        if is_code and re.search(r"(?i)\bsqlite|file:\./", settings):
-            yield (
-                f"Service '{name}' seems to keep an SQLite database in {folder.name}, which "
-                "each release would reset. Move the database to a named volume."
-            )
 
 
 def _write_unchanged(project: compose.Project, volume: _Volume) -> object:
@@ -330,6 +335,11 @@ def _write_unchanged(project: compose.Project, volume: _Volume) -> object:
     if _find_local(volume) and not is_sibling:
         # The path is relative to another folder.
         return _write(project, volume)
+    return _get_written(volume)
+
+
+def _get_written(volume: _Volume) -> object:
+    place: model.Place = volume["place"]
     return place.document.get(place.path)
 
 

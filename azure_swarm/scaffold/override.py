@@ -4,7 +4,7 @@ import dataclasses
 import json
 import re
 import textwrap
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 FILE = "compose.override.yaml"
 REPLACE = "!override"
@@ -33,6 +33,15 @@ class Adaptation:
 
     entries: list[Entry] = dataclasses.field(default_factory=list)
     warnings: list[str] = dataclasses.field(default_factory=list)
+
+
+def suggest(
+    path: Sequence[str], values: Mapping[str, object], reason: str
+) -> Iterator[Entry]:
+    """List inactive entries for the keys below a path, with one comment for all of them."""
+    for key, value in values.items():
+        yield Entry((*path, key), value, reason, is_active=False)
+        reason = ""
 
 
 def escape(text: str) -> str:

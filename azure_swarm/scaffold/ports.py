@@ -6,11 +6,11 @@ from collections.abc import Collection, Iterator, Mapping
 from azure_swarm import compose
 from azure_swarm.components.swarm import port_lists
 from azure_swarm.engine_api import Service, databases, names, roles
-from azure_swarm.scaffold import choices
+from azure_swarm.scaffold import choices, override
 
 _STANDARD = (80, 443)
 # If a service publishes several ports, the first of these is its website.
-_PREFERRED_TARGETS = (80, 443, 8080, 8000, 3000, 5000)
+_PREFERRED_TARGETS = (80, 8080, 8000, 3000, 5000, 443)
 _PROXY = re.compile(
     r"(^|[/_-])(nginx|caddy|traefik|httpd|haproxy|envoy|openresty)($|[/_-])"
 )
@@ -76,6 +76,34 @@ def may_be_website(model: compose.StackSpec, key: str) -> bool:
 def _is_called(model: compose.StackSpec, key: str, pattern: re.Pattern[str]) -> bool:
     _, repository, _ = names.split_reference(Service(model.services[key]).image)
     return bool(pattern.search(key.lower()) or pattern.search(repository))
+
+
+def publish_entry_point(model: compose.StackSpec) -> Iterator[override.Entry]:
+    """Publish port 80 if the only plausible web service lets Docker choose its port."""
+    if any(
+        not _explain(model, port, {}) or port.published == 80
+        for port in model.published
+    ):
+        return
+    targets = {}
+    for key, spec in model.services.items():
+        unnumbered = [
+            compose.PublishedPort(
+                key, 0, port["TargetPort"], port.get("Protocol", "tcp"), "ingress"
+            )
+            for port in Service(spec).ports
+            if not port.get("PublishedPort")
+        ]
+        if possible := [port for port in unnumbered if not _explain(model, port, {})]:
+            targets[key] = min(possible, key=_rank).target
+    match _list_plausible(model, list(targets)):
+        case [key]:
+            reason = (
+                "Port 80 is published, because the service's port has no fixed number."
+            )
+            yield override.Entry(
+                ("services", key, "ports"), [f"80:{targets[key]}"], reason
+            )
 
 
 def describe(port: compose.PublishedPort) -> str:

@@ -267,8 +267,8 @@ class _Writer:
         )
         if not public:
             report.warnings.append(
-                "No port is open to the internet, because no single service is clearly the "
-                f"website. Publish its port, and list it in publicPorts in {projects.FILE}."
+                "No port is open to the internet, because no published port is clearly that "
+                f"of the website. List that port in publicPorts in {projects.FILE}."
             )
 
     def _make_compose_command(self) -> str:
@@ -338,7 +338,7 @@ class _Writer:
         report = self.report
         application = self._draft.application
         report.missing = [
-            *review.list_missing(application),
+            *review.list_missing(application, self._folder),
             *review.list_local_files(application.project, self._folder),
         ]
         notices = application.model.warnings

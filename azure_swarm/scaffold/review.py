@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import dataclasses
+import glob
 import logging
 import logging.handlers
 import os
@@ -18,7 +19,7 @@ from azure_swarm.components.swarm import untracked_files
 from azure_swarm.operate import settings_files
 from azure_swarm.scaffold import trial
 
-_EXAMPLE_SUFFIXES = (".example", ".sample", ".dist", ".template")
+_EXAMPLE = re.compile(r".*[._-](example|sample|dist|template)")
 
 
 def preview(
@@ -71,8 +72,8 @@ def describe_costs(deployed: testing.Deployment) -> dict[str, Any]:
     }
 
 
-def list_missing(application: trial.Application) -> Iterator[str]:
-    """List what `up` will refuse for lack of a value or a file."""
+def list_missing(application: trial.Application, folder: pathlib.Path) -> Iterator[str]:
+    """List the missing values and env files. Paths are relative to `folder`."""
     missing = {"variables": application.variables, "secrets": application.secrets}
     # What one sandbox has encrypted, neither a colleague's nor Azure can read.
     prod = dataclasses.replace(hints.current(), stack="prod", cloud="azure")
@@ -84,12 +85,24 @@ def list_missing(application: trial.Application) -> Iterator[str]:
             path = f"'{setting}[\"{name}\"]'" if "." in name else f"{setting}.{name}"
             command = prod.pulumi(f"config set {flags} {path}")
             yield f"{setting}.{name}: for the sandbox, write it into {place}; for Azure: {command}"
-    for path in sorted(application.absent):
-        command = prod.env("import")
-        examples = [f"{path}{suffix}" for suffix in _EXAMPLE_SUFFIXES]
-        example = next(filter(os.path.isfile, examples), None)
-        model = f" from {os.path.basename(example)}" if example else ""
-        yield f"{path}: create this env_file{model}; for Azure, then run: {command}"
+    uses = application.project.env_uses
+    optional = {use.file for use in uses if use.service and not use.exists}
+    for file in sorted({*map(pathlib.Path, application.absent), *optional}):
+        example = find_example(file)
+        model = f" from {example.name}" if example else ""
+        condition = (
+            "" if str(file) in application.absent else " if the application needs it"
+        )
+        yield (
+            f"{os.path.relpath(file, folder)}: create this env_file{model}{condition}; "
+            f"for Azure, then run: {prod.env('import')}"
+        )
+
+
+def find_example(file: pathlib.Path) -> pathlib.Path | None:
+    """Return the template of an env file, such as .env.example for .env."""
+    similar = sorted(file.parent.glob(f"{glob.escape(file.name)}*"))
+    return next((other for other in similar if _EXAMPLE.fullmatch(other.name)), None)
 
 
 def list_local_files(project: compose.Project, folder: pathlib.Path) -> Iterator[str]:

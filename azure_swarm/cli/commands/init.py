@@ -62,7 +62,7 @@ def run(
     width = max(map(len, commands))
     sections = {
         "Compose files, merged in this order": report.files,
-        "Not used (to choose other files, repeat --file)": report.other_files,
+        "Not used (to switch, delete the created files, and use --file)": report.other_files,
         "Created": report.created,
         "Kept as it is": report.kept,
         "Added lines": [

@@ -8,7 +8,7 @@ import yaml
 from azure_swarm.engine_api import Service
 from azure_swarm.scaffold import choices, draft, override, trial
 
-COPIES_ALL = "FROM python:3\nWORKDIR /app\nCOPY . .\n"
+COPIES_ALL = "FROM python:3\nWORKDIR /app\nCOPY . .\nCMD main.py\n"
 
 
 class Repository:

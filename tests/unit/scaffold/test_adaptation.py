@@ -1,5 +1,7 @@
 """What the override file does with tools, jobs, names and networks, and what it suggests."""
 
+import subprocess
+
 import pytest
 
 from azure_swarm.components.swarm import update_order
@@ -10,6 +12,7 @@ CHECKED = WEB | {"healthcheck": {"test": "true"}}
 DEVELOPMENT = {
     "web": {
         **WEB,
+        "container_name": "shop-web",
         "command": "python manage.py runserver 0.0.0.0:8000",
         "volumes": [".:/app", "/app/node_modules", "uploads:/app/uploads"],
         "environment": {
@@ -35,6 +38,7 @@ SECTIONS = {"volumes": {"uploads": None}, "networks": {"edge": {"external": True
         ("topics", {"image": "provectuslabs/kafka-ui"}),
         ("studio", {"build": ".", "command": "npx prisma studio"}),
         ("composer", {"image": "composer"}),
+        ("assets", {"image": "node:22"}),
         ("test-db", {"image": "postgres", "ports": ["5433:5432"]}),
         ("e2e", {"build": "."}),
         ("seed", {"image": "x"}),
@@ -113,7 +117,7 @@ def test_a_development_setup_is_adapted(repo):
     assert "edge" in repo.model.networks
     assert repo.draft.warnings == [
         "Service 'mail' is disabled, so connections to it fail. Set another host in the override file for: SMTP_HOST of web.",
-        "Development settings can expose source code and secrets. Change them in the override file before you deploy to Azure: web (DEBUG, runserver).",
+        "Development settings can expose secrets, or keep a service from starting. Change them in the override file before you deploy to Azure: web (DEBUG, runserver).",
         "A release causes downtime of web (no health check) and of web (one task writes to a volume). The override file has lines to enable.",
     ]
 
@@ -164,7 +168,7 @@ def test_a_command_that_may_exit_is_named_and_can_become_a_job(repo):
 
 
 def test_a_command_that_seeds_in_each_release_gets_a_warning(repo):
-    repo.adapt({"web": CHECKED | {"command": "sh -c 'rails db:seed && rails server'"}})
+    repo.adapt({"web": CHECKED | {"command": "sh -c './manage db:seed && gunicorn'"}})
 
     (warning,) = repo.draft.warnings
     assert warning.endswith("web (db:seed).")
@@ -176,3 +180,75 @@ def test_the_laptops_env_file_causes_no_warning_about_development(repo):
     repo.adapt({"web": CHECKED | {"env_file": ".env"}})
 
     assert repo.draft.warnings == []
+
+
+@pytest.mark.parametrize(
+    ("keys", "expected"),
+    [
+        ({"command": "bundle exec rails s"}, "RAILS_ENV=production"),
+        (
+            {"environment": {"ASPNETCORE_URLS": "https://+:443;http://+:80"}},
+            "ASPNETCORE_URLS=http://+:80",
+        ),
+        (
+            {"build": {"dockerfile_inline": "FROM x\nENV NODE_ENV=development"}},
+            "NODE_ENV=production",
+        ),
+    ],
+)
+def test_a_suggestion_ends_the_development_mode(repo, keys, expected):
+    repo.adapt({"web": CHECKED | keys})
+
+    assert len(repo.draft.warnings) == 1
+    assert repo.enable_suggestions()["web"].environment == [expected]
+    assert repo.adapt_again().warnings == []
+
+
+def test_a_production_stage_is_suggested(repo):
+    repo.write(
+        {"Dockerfile": 'FROM x AS production\nFROM x\nCMD ["npm", "run", "dev"]'}
+    )
+    repo.adapt({"web": CHECKED})
+
+    repo.enable_suggestions()
+
+    assert repo.model.builds["web"].target == "production"
+    assert repo.adapt_again().warnings == []
+
+
+def test_an_image_that_only_fills_a_volume_becomes_a_job_with_a_warning(repo):
+    repo.write({"Dockerfile": "FROM node:22\nCOPY . /app"})
+    assets = {"build": ".", "volumes": ["site:/app/dist"]}
+    proxy = {"image": "nginx", "volumes": ["site:/www:ro"], "depends_on": ["assets"]}
+
+    services = repo.adapt({"assets": assets, "proxy": proxy}, volumes={"site": None})
+
+    assert services["assets"].is_job
+    assert "later releases serve the first version" in repo.draft.warnings[0]
+
+
+@pytest.mark.parametrize(
+    ("files", "keys", "text"),
+    [
+        (
+            {"Dockerfile": "FROM x\nCOPY target/*.jar lock* /"},
+            {},
+            "copies target/*.jar, which",
+        ),
+        (
+            {"Dockerfile": "FROM x\nRUN npm run build", ".env-template": "VITE_API=/"},
+            {},
+            "does not get VITE_API",
+        ),
+        ({"settings.py": "django.db.backends.sqlite3"}, {}, "SQLite"),
+        ({}, {"environment": {"DATABASE_URL": "sqlite:///db.sqlite3"}}, "SQLite"),
+    ],
+)
+def test_a_risk_of_the_build_is_named(repo, files, keys, text):
+    repo.write(files)
+    subprocess.run(["git", "add", "."], cwd=repo.folder, check=True)
+
+    repo.adapt({"web": CHECKED | keys})
+
+    (warning,) = repo.draft.warnings
+    assert text in warning

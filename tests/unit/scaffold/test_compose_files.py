@@ -31,6 +31,7 @@ def choose(repo, files):
             {BASE: WHOLE, "docker-compose-production.yml": WHOLE},
             ["docker-compose-production.yml"],
         ),
+        ({BASE: WHOLE, "compose-deploy.yml": WHOLE}, ["compose-deploy.yml"]),
         ({BASE: WHOLE, PROD: PART}, [BASE, PROD]),
         (
             {BASE: WITH_DB, PROD: "services: {web: {image: a, depends_on: [db]}}"},

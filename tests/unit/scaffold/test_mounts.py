@@ -2,6 +2,8 @@
 
 import pytest
 
+from azure_swarm import compose
+from azure_swarm.scaffold import review
 from tests.unit.scaffold.repository import list_mounts
 
 _BUILT_APART = "FROM node AS build\nWORKDIR /src\nCOPY . .\nFROM node\n"
@@ -82,7 +84,7 @@ def test_a_dockerfile_without_the_source_code_is_extended(repo, context, flag):
         build.dockerfile_inline.strip() == f'{text}\nFROM dev\nCOPY {flag}[".", "/app"]'
     )
     assert build.target == ""
-    assert "The Dockerfile of 'web' does not copy '.'" in repo.draft.warnings[0]
+    assert "The Dockerfile of web does not copy the mounted" in repo.draft.warnings[0]
 
 
 def test_other_mounts_keep_their_variables_and_options(repo):
@@ -109,6 +111,7 @@ def test_volumes_for_dependencies_and_home_folders_are_removed(repo):
         "/app/node_modules",
         "gems:/usr/local/bundle",
         "~/.aws:/aws:ro",
+        "${APPDATA}/Https:/https:ro",
     ]
 
     services = repo.adapt(
@@ -158,11 +161,32 @@ def test_a_dotenv_in_the_source_tree_becomes_an_env_file(repo):
     assert services["web"].environment == ["KEY=value"]
 
 
-def test_an_sqlite_database_in_the_source_tree_gets_a_warning(repo):
-    environment = {"DATABASE_URL": "sqlite:///db.sqlite3"}
+def test_laravel_gets_its_dotenv_once_that_exists(repo):
+    repo.write({"artisan": "#!/usr/bin/env php"})
+    repo.adapt({"web": {"build": ".", "volumes": [".:/app"]}})
 
-    repo.adapt(
-        {"web": {"build": ".", "volumes": [".:/app"], "environment": environment}}
-    )
+    (advice,) = review.list_missing(repo.draft.application, repo.folder)
+    repo.write({".env": "APP_KEY=value"})
 
-    assert "SQLite" in repo.draft.warnings[0]
+    assert advice.startswith(".env: create this env_file if the application needs it")
+    assert repo.enable_suggestions()["web"].environment == ["APP_KEY=value"]
+
+
+def test_djangos_media_folder_is_kept_despite_sample_files(repo):
+    repo.write({"manage.py": "x", "media/sample.png": "png"})
+
+    services = repo.adapt({"web": {"build": ".", "volumes": [".:/app"]}})
+
+    assert list_mounts(services["web"]) == {"/app/media": "app_media"}
+
+
+def test_committed_dashboards_are_copied(repo):
+    repo.write({"boards/a.json": "{}"})
+    grafana = {"image": "grafana", "volumes": ["./boards:/var/lib/grafana/dashboards"]}
+
+    assert len(repo.adapt({"grafana": grafana})["grafana"].configs) == 1
+
+
+def test_a_missing_dockerfile_is_refused_with_its_service(repo):
+    with pytest.raises(compose.ComposeError, match=r"services\.web\.build"):
+        repo.adapt({"web": {"build": "vendor/sail", "volumes": [".:/app"]}})

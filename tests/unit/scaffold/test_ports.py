@@ -41,6 +41,7 @@ def choose(repo, services, ask=choices.assume_safe):
         ({"web": built(), "other": pulled("unknown", "7000:7000")}, []),
         ({"web": built(), "files": pulled("minio/minio", "80:9001")}, []),
         ({"one": pulled("a", "7000:7000"), "two": pulled("b", "7001:7001")}, []),
+        ({"web": built("443", "8080")}, [80]),
         ({"web": built("127.0.0.1:8000:8000")}, []),
         ({"dns": pulled("coredns", "53:53/udp")}, []),
     ],

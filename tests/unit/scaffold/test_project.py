@@ -276,12 +276,12 @@ def test_a_stack_with_one_host_has_a_data_disk_that_can_change_zones(notes, stac
 
 
 def test_missing_values_come_with_their_commands(risky):
-    folder, report = risky
+    _, report = risky
 
     assert report.missing == [
         "variables.TOKEN: for the sandbox, write it into .env; for Azure: azure-swarm pulumi config set --secret --path variables.TOKEN -s prod --cloud azure",
         "variables.ADMIN_PORT: for the sandbox, write it into .env; for Azure: azure-swarm pulumi config set --path variables.ADMIN_PORT -s prod --cloud azure",
-        f"{folder}/docker/web.env: create this env_file; for Azure, then run: azure-swarm env import -s prod --cloud azure",
+        "docker/web.env: create this env_file; for Azure, then run: azure-swarm env import -s prod --cloud azure",
     ]
 
 

@@ -28,7 +28,7 @@ FLAGS = [
 
 @pytest.fixture
 def deploy(tmp_path, monkeypatch):
-    """Return a function that deploys after an update, and returns the warnings."""
+    """Return a function that deploys after an update, and returns the messages."""
     services = {
         "web": cases.make_service({"image": "nginx:1.27"}, LABELS),
         "edge": {"image": "traefik:v3.7", "command": FLAGS, "ports": ["443:443"]},
@@ -37,6 +37,7 @@ def deploy(tmp_path, monkeypatch):
     file.write_text(yaml.safe_dump({"services": services}))
     shown = []
     monkeypatch.setattr(pulumi, "warn", lambda text, *_: shown.append(text))
+    monkeypatch.setattr(pulumi, "info", lambda text, *_: shown.append(text))
 
     def run(last, **changes):
         state = [("azure-swarm:components:Sites", last)]

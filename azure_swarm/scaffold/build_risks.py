@@ -1,0 +1,100 @@
+"""Warns of what a built image is missing, or of the data that each new image replaces."""
+
+import glob
+import os
+import re
+from collections.abc import Iterator
+
+from azure_swarm import compose
+from azure_swarm.compose import dockerfiles
+from azure_swarm.engine_api import Service, databases, homes
+from azure_swarm.scaffold import ignores, review, trial
+
+_SQLITE_SETTING = (
+    r"backends\.sqlite3|adapter: *sqlite3|provider *= *\"sqlite\"|UseSqlite"
+)
+_SQLITE_VALUE = re.compile(r"(?i)\bsqlite|=file:")
+_BUILD_TIME_VARIABLE = re.compile(r"(?m)^(?:VITE|NEXT_PUBLIC|REACT_APP)_\w+")
+_SQL_SERVERS = ("MySQL", "PostgreSQL", "SQL Server", "Oracle")
+
+
+def list_warnings(application: trial.Application) -> list[str]:
+    """List each warning once, although several services may share a build."""
+    warnings: list[str] = []
+    for name, build in application.model.builds.items():
+        shown = os.path.relpath(
+            build.context / build.dockerfile, application.project.directory
+        )
+        warnings += _check_sources(build, shown)
+        warnings += _check_dotenv(build, shown)
+        warnings += _check_sqlite(application.model, name, build)
+        warnings += _check_shared_output(application.model, name)
+    return list(dict.fromkeys(warnings))
+
+
+def _check_sources(build: compose.Build, dockerfile: str) -> Iterator[str]:
+    # A pattern such as package-lock.json* is the usual way to copy an optional file.
+    missing = [
+        path
+        for path in dockerfiles.list_sources(build)
+        if "$" not in path and (path.endswith((".jar", ".war")) or "*" not in path)
+        if not glob.glob(path or ".", root_dir=build.context)
+    ]
+    if missing:
+        yield (
+            f"The build fails, because {dockerfile} copies {', '.join(missing)}, which this "
+            "checkout does not have. Every machine that deploys must create it first."
+        )
+
+
+def _check_dotenv(build: compose.Build, dockerfile: str) -> Iterator[str]:
+    """Warn if a frontend's build would read variables from a .env that stays on the laptop."""
+    file = build.context / ".env"
+    model = file if file.is_file() else review.find_example(file)
+    if model is None or ignores.ask_git(build.context, "ls-files", "--", file.name):
+        return
+    names = _BUILD_TIME_VARIABLE.findall(model.read_text("utf-8", errors="replace"))
+    has_build_step = re.search(
+        r"(npm run|yarn|pnpm)( run)? build", dockerfiles.read_text(build)
+    )
+    if has_build_step and (unset := [name for name in names if name not in build.args]):
+        yield (
+            f"The build of {dockerfile} does not get {', '.join(unset)}, because .env is not "
+            "sent to the builder. Declare each with ARG, and set it in build.args."
+        )
+
+
+def _check_sqlite(
+    model: compose.StackSpec, name: str, build: compose.Build
+) -> Iterator[str]:
+    service = Service(model.services[name])
+    kinds = [databases.find_kind(spec, 0, 0) for spec in model.services.values()]
+    if any(kind in _SQL_SERVERS for kind in kinds):
+        return
+    is_configured = any(map(_SQLITE_VALUE.search, service.environment))
+    if is_configured or ignores.ask_git(build.context, "grep", "-lIE", _SQLITE_SETTING):
+        targets = [mount["Target"] for mount in service.volumes]
+        is_kept = any(
+            target in entry for target in targets for entry in service.environment
+        )
+        if not is_kept:
+            yield (
+                "The application seems to use SQLite. Each release resets that database, "
+                "unless its file is in a named volume."
+            )
+
+
+def _check_shared_output(model: compose.StackSpec, name: str) -> Iterator[str]:
+    """Warn if a job's image fills a volume, which Docker does only while it is empty."""
+    service = Service(model.services[name])
+    has_command = (
+        service.container.get("Args")
+        or dockerfiles.read_stage(model.builds[name]).command
+    )
+    for mount in service.volumes:
+        if service.is_job and not has_command and homes.is_cache(mount["Target"]):
+            yield (
+                f"Volume '{mount['Source']}' gets the files of '{name}' only once, so later "
+                "releases serve the first version. Give the job a command that copies its "
+                "files, and mount the volume at another path."
+            )
