@@ -630,18 +630,21 @@ class Script:
                 self._remove_containers(name)
                 del self._files.volumes[name]
 
-    def _fetch(self, name: str, restore: str, prefix: str) -> None:
+    def _fetch(self, name: str, restore: str, target: str) -> None:
         self._wait(restore)
         self._require_disk()
         backup = self._volumes.read_backup()
         if name not in backup:
-            raise self._make_error(f"The backup has no volume '{name}'.")
-        current = self._disk.get(prefix + name, Folder())
+            known = " ".join(sorted(backup)) or "none"
+            raise self._make_error(
+                f"The backup has no volume '{name}'. It has these volumes: {known}."
+            )
+        current = self._disk.get(target, Folder())
         if current.list_files() and not backup[name].list_files():
             raise self._make_error(
                 f"Volume '{name}' has no files in this backup, which may be older than its mount."
             )
-        self._copy(backup[name], prefix + name)
+        self._copy(backup[name], target)
 
     def _fetch_kept(self, name: str, restore: str, kept: str) -> None:
         self._wait(restore)

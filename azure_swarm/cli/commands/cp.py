@@ -164,6 +164,11 @@ def _download_backup(
             )
             snapshot = _choose_backup(available, backup)
             terminal.log(f"Reading {volume} from {snapshot.name}.")
+            if backups.is_before_volume(stack, snapshot, volume):
+                terminal.log(
+                    f"{backups.advise_old_name(stack, snapshot, volume)} "
+                    f"To read only these files, copy from OLD_NAME:{inner_path} instead."
+                )
             host = HostDisk(client, place["host"])
             await host.begin_restore()
             command = host.make_backup_command(volume, transfer.make_sender(inner_path))

@@ -5,6 +5,7 @@ restore, pass that name to `--from`. The command fails if a service does not sta
 
 Examples:
     azure-swarm restore shop_data
+    azure-swarm restore shop_data --from-volume shop_old
 """
 
 import contextlib
@@ -40,18 +41,21 @@ COMMAND = Command(
             "a backup, or the folder that a restore kept; default: the newest backup",
             parameter="source",
         ),
+        Option("--from-volume", "the volume's name in the backup, if it was renamed"),
     ],
     announces_stack=True,
 )
 
 
-def run(stack: Stack, volume: str, source: str) -> int:
+def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:
     """Copy a volume from a backup, and restart its services with the restored data."""
     place = backups.require_disk(stack)
     users = [name for name, volumes in place["services"].items() if volume in volumes]
     if not users:
         known = ", ".join(sorted(disk.collect_volumes(place["services"])))
         raise operate.OptionError("VOLUME", f"one of {known}", volume)
+    if not re.fullmatch(r"(\w[\w.-]*)?", from_volume):
+        raise operate.OptionError("FROM_VOLUME", "a volume's full name", from_volume)
 
     async def restore(hosts: Hosts) -> int:
         async with stack.cloud.open_manager() as azure:
@@ -59,8 +63,14 @@ def run(stack: Stack, volume: str, source: str) -> int:
             origin = source
             if not re.fullmatch(rf"{re.escape(volume)}\.\d+", source):
                 group_id = snapshots.get_group(place["diskId"])
-                backup = _choose(stack, await backups.list_all(azure, group_id), source)
+                found = await backups.list_all(azure, group_id)
+                backup = _choose(stack, found, source, from_volume or volume)
                 origin = f"{backup.name}, taken at {backup.created[:19]} UTC"
+                if from_volume:
+                    origin = f"{from_volume} in {origin}"
+                elif backups.is_before_volume(stack, backup, volume):
+                    # The backup may still have the volume, if it was in use earlier.
+                    terminal.log(backups.advise_old_name(stack, backup, volume))
 
             machine_id = await ManagedDisk(azure, place["diskId"]).find_machine()
             if machine_id.lower() != place["machineId"].lower():
@@ -88,7 +98,7 @@ def run(stack: Stack, volume: str, source: str) -> int:
 
             await host.begin_restore()
             if backup:
-                await fetch(azure, host, place, volume, backup)
+                await fetch(azure, host, place, volume, backup, from_volume)
             else:
                 await host.fetch_kept(volume, source)
             kept = await _swap(client, host, volume, users)
@@ -114,7 +124,7 @@ def run(stack: Stack, volume: str, source: str) -> int:
 
 
 def _choose(
-    stack: Stack, found: Sequence[snapshots.Snapshot], source: str
+    stack: Stack, found: Sequence[snapshots.Snapshot], source: str, volume: str
 ) -> snapshots.Snapshot:
     """Return the snapshot named `source`, or the project's default if no name is given."""
     if not found:
@@ -135,11 +145,13 @@ def _choose(
         advice = (
             f"To restore that snapshot, add {stack.hints.option('FROM', chosen.name)}."
         )
+        if backups.is_before_volume(stack, chosen, volume):
+            advice = backups.advise_old_name(stack, chosen, volume)
         if newest is None:
             raise operate.ToolError(f"There is no backup. {risk} {advice}")
         terminal.log(f"{risk} {advice}")
         return newest
-    if newest:
+    if newest and not backups.is_before_volume(stack, newest, volume):
         terminal.log(
             f"{risk} {stack.hints.option('FROM', newest.name)} is the newest backup."
         )
@@ -152,11 +164,12 @@ async def fetch(
     place: dict[str, Any],
     volume: str,
     backup: snapshots.Snapshot,
+    old_name: str = "",
 ) -> None:
     """Copy a volume from a backup onto the data disk, next to the current volume."""
     async with attach(azure, host, place, backup):
         terminal.log(f"copying {volume}")
-        await host.fetch(volume)
+        await host.fetch(volume, old_name)
 
 
 @contextlib.asynccontextmanager

@@ -1,6 +1,7 @@
 """Looks up a stack's data disk and lists its snapshots."""
 
 import dataclasses
+import datetime
 import json
 from collections.abc import Sequence
 from typing import Any
@@ -37,6 +38,24 @@ async def list_all(
         snapshots.make_backup_group(group_id),
         snapshots.make_schedule_group(group_id),
         group_id,
+    )
+
+
+def is_before_volume(stack: Stack, backup: snapshots.Snapshot, volume: str) -> bool:
+    """True if an update added or renamed a volume after a backup was taken."""
+    added = state.read_volume_times(stack.export).get(volume, backup.created)
+    parse = datetime.datetime.fromisoformat
+    return parse(backup.created) < parse(added)
+
+
+def advise_old_name(stack: Stack, backup: snapshots.Snapshot, volume: str) -> str:
+    """Explain how to restore a volume from a backup that was taken before its rename."""
+    command = stack.hints.make(
+        "restore", VOLUME=volume, FROM=backup.name, FROM_VOLUME="OLD_NAME"
+    )
+    return (
+        f"Volume {volume} was added or renamed after {backup.name} was taken. "
+        f"To restore it from its previous name, run '{command}'."
     )
 
 

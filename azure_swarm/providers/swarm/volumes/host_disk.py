@@ -126,9 +126,13 @@ class HostDisk:
         self._restore = uuid.uuid4().hex
         await self._run("claim", [self._restore], _COPY_SECONDS)
 
-    async def fetch(self, volume: str) -> None:
-        """Copy a volume from the attached backup disk to a staging folder on the data disk."""
-        await self._run("fetch", [volume, self._restore, self._prefix], _COPY_SECONDS)
+    async def fetch(self, volume: str, old_name: str = "") -> None:
+        """Copy a volume from the attached backup disk to a staging folder on the data disk.
+
+        `old_name` is the volume's name in the backup, if it was renamed later.
+        """
+        arguments = [old_name or volume, self._restore, self._prefix + volume]
+        await self._run("fetch", arguments, _COPY_SECONDS)
 
     async def fetch_kept(self, volume: str, folder: str) -> None:
         """Copy the files that an earlier `swap` kept in a folder to the staging folder."""

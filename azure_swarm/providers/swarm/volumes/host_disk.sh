@@ -120,7 +120,11 @@ mount_backup() { # VOLUME RESTORE
     mkdir -p "$backup"
     trap 'umount "$backup"' EXIT
     mount -t ext4 "$device" "$backup"
-    [ -d "$backup/$1" ] || fail "The backup has no volume '$1'."
+    if [ ! -d "$backup/$1" ]; then
+        known=$(find "$backup" -mindepth 1 -maxdepth 1 -printf '%f\n' |
+            grep -vE '^\.|^lost\+found$|\.[0-9]{14}$' | sort | xargs)
+        fail "The backup has no volume '$1'. It has these volumes: ${known:-none}."
+    fi
 }
 
 # A disk tells its new size only when it is asked.
@@ -324,14 +328,14 @@ unlink)
 claim)
     echo "$1" >"$claim"
     ;;
-fetch)
+fetch) # VOLUME_IN_BACKUP RESTORE VOLUME
     require_disk
     mount_backup "$1" "$2"
-    current=$(find_files "$(find_path "$folder/${3-}$1" '')" -print -quit)
+    current=$(find_files "$(find_path "$folder/$3" '')" -print -quit)
     if [ -n "$current" ] && [ -z "$(find_files "$backup/$1" -print -quit)" ]; then
         fail "Volume '$1' has no files in this backup, which may be older than its mount."
     fi
-    copy "$backup/$1" "${3-}$1"
+    copy "$backup/$1" "$3"
     ;;
 read-backup) # VOLUME RESTORE COMMAND...
     mount_backup "$1" "$2"
