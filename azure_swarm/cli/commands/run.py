@@ -2,9 +2,10 @@
 
 As with `docker compose run`, input, output and the exit code pass through unchanged,
 and the command has a terminal if you do. It does not receive traffic, and mounts the
-service's volumes only on request.
+service's volumes only on request. Without a command, it runs the service's own command.
 
 Examples:
+    azure-swarm run migrate
     azure-swarm run web -- python manage.py migrate
     azure-swarm run web --volumes -- ls /app/uploads
     azure-swarm run db -s prod --cloud azure -- pg_dump -Fc --host db > db.dump
@@ -29,7 +30,7 @@ COMMAND = Command(
         Switch("--write-volumes", "mount the service's volumes with write access"),
         Switch("--no-tty", "do not allocate a terminal", short="-T"),
     ],
-    words="SERVICE -- COMMAND...",
+    words="SERVICE [-- COMMAND...]",
 )
 # These flags of `docker compose run` request the default behaviour.
 _IMPLIED = ("--rm", "-i", "-t", "-it", "--interactive", "--no-deps")
@@ -60,7 +61,7 @@ def run(
             )
         case _:
             arguments = []
-    if not arguments:
+    if not arguments and (cmd or given):
         line = cmd or shlex.join(word for word in given if word != "--")
         example = stack.hints.make("run", SERVICE=service or "web", CMD=line or "env")
         raise operate.ToolError(

@@ -66,6 +66,9 @@ class Pipes:
         image = await engine.request("GET", f"/images/{container['Image']}/json")
         defaults = image.get("Config") or {}
         entrypoint = container.get("Command") or defaults.get("Entrypoint") or []
+        # Docker ignores the image's CMD once the entrypoint is replaced, as it is below.
+        image_command = None if container.get("Command") else defaults.get("Cmd")
+        arguments = container.get("Args") or image_command or []
 
         command = _CREATE.format(folder=self.folder, programs=" ".join(_PROGRAMS))
         listing = await hosts.run(self.host, command)
@@ -101,6 +104,7 @@ class Pipes:
         return {
             **container,
             "Command": [*shell, *entrypoint],
+            "Args": arguments,
             "Env": variables,
             "Mounts": [*container["Mounts"], *mounts],
             "TTY": self.has_terminal,

@@ -19,6 +19,7 @@ from azure_swarm.engine_api import (
     Service,
     Task,
     constraints,
+    databases,
     homes,
     judgement,
     names,
@@ -35,6 +36,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     ignore_missing,
 )
 from azure_swarm.providers.swarm.types import objects
+from azure_swarm.providers.swarm.volumes import anonymous_volumes
 
 _ENDED = ("complete", "failed", "rejected", "shutdown", "orphaned")
 _EXIT = re.compile(r"non-zero exit \((\d+)\)")
@@ -57,10 +59,12 @@ def make_spec(
 ) -> dict[str, Any]:
     """Return the spec of a one-off job that copies a service but runs with other arguments.
 
-    The job does not receive the service's traffic.
+    Without arguments, the job keeps the service's own. It does not receive the service's traffic.
     """
     owner = Service(copy.deepcopy(service))
-    container = {**owner.container, "Args": list(arguments)}
+    container = dict(owner.container)
+    if arguments:
+        container["Args"] = list(arguments)
     container["Healthcheck"] = {"Test": ["NONE"]}
     container["Mounts"] = []
     for mount in owner.mounts:
@@ -121,9 +125,13 @@ def run(
         client = SwarmClient(hosts, stack.swarm.managers)
         await _remove(client, await _list_forgotten(client))
         owner = await tasks.require_service(stack, client, location.name)
+        if volumes is Volumes.WRITE and not arguments:
+            _refuse_second_server(owner)
         node = await _choose_node(stack, client, owner, name)
         streams = pipes.Pipes(location.hosts[node], f"/tmp/{name}", has_terminal)
         _explain_volumes(stack, owner, volumes, streams.host)
+        if volumes is not Volumes.NONE:
+            await _explain_anonymous_volumes(hosts, owner, streams.host)
 
         run_afterwards(streams.host, f"rm -rf {streams.folder}")
         job = Service(make_spec(owner, name, arguments, volumes))
@@ -160,6 +168,28 @@ def run(
             return stack.connect(finish)
         finally:
             stack.connect(remove_job)
+
+
+def _refuse_second_server(service: ApiObject) -> None:
+    """Refuse to run a database's own command with write access to its files."""
+    if databases.is_database(service["Spec"]) and not Service(service).is_job:
+        raise operate.ToolError(
+            f"Service {Service(service).name} is a database. Its own command would start a "
+            "second server on the same files, which can corrupt them. Name a command to run."
+        )
+
+
+async def _explain_anonymous_volumes(
+    hosts: Hosts, service: ApiObject, host: str
+) -> None:
+    """Name the anonymous volumes of a service's tasks, which the job cannot mount."""
+    found = await anonymous_volumes.list_on_host(hosts, host)
+    paths = {volume.path for volume in found if volume.service == Service(service).name}
+    for path in sorted(paths):
+        terminal.log(
+            f"The command does not mount the anonymous volume at {path}, which belongs to "
+            "a running task. Use 'exec' or 'cp' to reach its files."
+        )
 
 
 def _explain_volumes(

@@ -4,6 +4,7 @@ import copy
 import datetime
 import subprocess
 import sys
+from unittest import mock
 
 import pytest
 
@@ -22,6 +23,7 @@ from tests.unit.operate.commands import test_sessions
 from tests.unit.operate.commands.test_restart_and_unlock import connect_to
 
 home = test_sessions.home
+_CREATE_PIPES = pipes.Pipes.create
 _READ_ONLY = {"Type": "bind", "Source": "/etc/ssl", "Target": "/ssl", "ReadOnly": True}
 _OWNER = {
     "Name": "shop_db",
@@ -77,9 +79,9 @@ def without_pipes(provider, monkeypatch):
     monkeypatch.setattr(pipes.Pipes, "relay", relay)
 
 
-def deploy(provider, entrypoint, image="web@sha256:1", replicas=0):
+def deploy(provider, entrypoint, image="web@sha256:1", replicas=0, mounts=()):
     """Return a stack with one service. In memory, the entrypoint decides all."""
-    container = {"Image": image, "Command": [entrypoint]}
+    container = {"Image": image, "Command": [entrypoint], "Mounts": list(mounts)}
     spec = {
         "TaskTemplate": {"ContainerSpec": container},
         "Mode": {"Replicated": {"Replicas": replicas}},
@@ -190,6 +192,7 @@ def test_a_forgotten_job_is_not_in_the_status_and_goes_later(provider, minutes, 
         ),
         (["-s", "prod", "web", "--", "set", "a(b)"], ["set", "a(b)"]),
         (["--rm", "-T", "web", "--", "ls", "-t"], ["ls", "-t"]),
+        (["web"], []),
         (["web", "--", "ls | wc"], ["sh", "-c", "ls | wc"]),
         (["--service=web", "--cmd=ls 'a b'"], ["ls", "a b"]),
     ],
@@ -205,7 +208,7 @@ def test_arguments_stay_as_typed(words, arguments, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("cmd", "words"), [("", []), ("", ["--"]), ("", ["ls"]), ("ls", ["--", "ls"])]
+    ("cmd", "words"), [(" ", []), ("", ["--"]), ("", ["ls"]), ("ls", ["--", "ls"])]
 )
 def test_there_must_be_one_command(cmd, words):
     with pytest.raises(operate.ToolError, match="There must be one command"):
@@ -264,3 +267,49 @@ def test_the_job_runs_beside_a_task_of_its_service(provider, monkeypatch):
         run.run(stack, "web", "anything", [])
 
     assert nodes == [nodes[0]] * 2
+
+
+@pytest.mark.parametrize(
+    ("own", "arguments", "expected"),
+    [
+        ({}, [], ["enter", "serve"]),
+        ({"Args": ["migrate"]}, [], ["enter", "migrate"]),
+        ({"Command": ["other"]}, [], ["other"]),
+        ({"Args": ["migrate"]}, ["ls"], ["enter", "ls"]),
+    ],
+)
+def test_the_default_command_is_that_of_the_service_or_image(own, arguments, expected):
+    hosts = mock.AsyncMock()
+    hosts.run.return_value = "/lib/ld-linux.so.2 (0x1)"
+    image = {"Config": {"Entrypoint": ["enter"], "Cmd": ["serve"]}}
+    hosts.engine.return_value.request.return_value = image
+    owner = {"Name": "web", "TaskTemplate": {"ContainerSpec": {"Image": "web", **own}}}
+    job = Service(one_off.make_spec(owner, "job", arguments))
+    streams = pipes.Pipes("manager-0", "/tmp/job", has_terminal=False)
+
+    container = virtual_time.run(_CREATE_PIPES(streams, hosts, job.container))
+
+    words = [*container["Command"], *container["Args"]]
+    assert words[words.index("run") + 1 :] == expected
+
+
+def test_a_second_database_server_does_not_start_on_writable_volumes(provider):
+    mount = {"Type": "volume", "Source": "shop_data", "Target": "/var/lib/mysql"}
+    stack = deploy(provider, "exit 0", "mysql@sha256:1", mounts=[mount])
+
+    with pytest.raises(operate.ToolError, match="second server"):
+        run.run(stack, "web", "", [], write_volumes=True)
+
+    assert run.run(stack, "web", "ls", [], write_volumes=True) == 0
+    assert run.run(stack, "web", "", []) == 0
+
+
+def test_an_anonymous_volume_is_named_as_left_out(provider, monkeypatch, capsys):
+    mount = {"Type": "volume", "Target": "/data"}
+    stack = deploy(provider, "sleep 1000", replicas=1, mounts=[mount])
+    monkeypatch.setattr(pipes.Pipes, "relay", mock.Mock(side_effect=KeyboardInterrupt))
+
+    with pytest.raises(KeyboardInterrupt):
+        run.run(stack, "web", "ls", [], volumes=True)
+
+    assert "does not mount the anonymous volume at /data" in capsys.readouterr().err
