@@ -1,4 +1,4 @@
-"""Remove all sandbox resources from this machine, including backups.
+"""Remove this project's sandbox from this machine, including its backups.
 
 This works even if Pulumi's state is lost. The state and the keys are kept.
 

@@ -260,8 +260,8 @@ def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
 
         if drift.recorded != NOTHING or has_property:
             why = (
-                "Someone changed it by hand, or an up was interrupted. "
-                "A refresh records it, and an up reverts it."
+                "Someone changed it by hand, or an up failed or was interrupted. "
+                "A refresh records it, and an up deploys your checkout over it."
             )
             findings.append(Finding(f"Drift of {drift}.", why, commands.recreate))
             continue

@@ -198,7 +198,8 @@ def _find_obstacle(previous: Previous, service: ApiObject, wanted: ApiObject) ->
     if action and action != "rollback":
         return f"its failure_action is {action}"
     if previous.is_one_off:
-        return "it may be a one-off job, which must not run again"
+        verb = "is" if Service(service).is_job else "may be"
+        return f"it {verb} a one-off job, which must not run again"
     if previous.spec is None:
         return "it has no previous version that is known to work"
 

@@ -179,8 +179,8 @@ def test_drift_is_reverted_by_refresh_and_up():
 
     assert take_only(swarm_checks.check_drift(observation)) == Finding(
         "Drift of service shop_web Mode.Replicated.Replicas: expected 1, found 3.",
-        "Someone changed it by hand, or an up was interrupted. A refresh records it, "
-        "and an up reverts it.",
+        "Someone changed it by hand, or an up failed or was interrupted. A refresh "
+        "records it, and an up deploys your checkout over it.",
         RECREATE,
     )
 

@@ -170,7 +170,8 @@ def test_a_one_off_job_does_not_run_again(provider, mode, condition):
 
     errors = [_fail(provider, service, spec) for spec in specs[1:]]
 
-    assert all("one-off job" in _last_line(error) for error in errors)
+    reason = "it is a one-off job" if mode else "it may be a one-off job"
+    assert all(reason in _last_line(error) for error in errors)
     assert Service(_live(provider)).container["Command"] == ["exit 2"]
 
 
