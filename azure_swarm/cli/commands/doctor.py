@@ -47,6 +47,7 @@ def run(stack: Stack, as_json: bool = False) -> int:
         return 1
     backup = last_backup.find(observation.desired, stack.cloud)
     observation = dataclasses.replace(observation, last_backup=backup)
+    last_backup.warn_of_newer_volumes(stack, backup)
 
     findings = doctor.examine(observation)
     for door in admission.sweep(stack):

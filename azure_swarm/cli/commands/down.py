@@ -80,3 +80,4 @@ def _warn_of_data_loss(stack: Stack) -> None:
         f"the resource group.\n{backup} "
         f"To keep the current data, first run '{stack.hints.make('backup')}'."
     )
+    last_backup.warn_of_newer_volumes(stack, last)

@@ -93,6 +93,7 @@ def deploy(stack: Stack, request: requests.Request, *, ask: bool) -> int:
     logins.renew(stack, report.changes)
     ssh_config.update(stack)
     outcomes.show_releases(stack, report)
+    outcomes.show_allowed_losses(stack)
     print(f"{status.make_changes(report.changes)}\n")
     code = deployed.wait_and_show(stack, _ANSWER_SECONDS)
     if code:

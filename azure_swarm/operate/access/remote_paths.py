@@ -13,6 +13,7 @@ from azure_swarm.engine_api import (
     homes,
     judgement,
     mounts,
+    names,
 )
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.operate.stacks import Stack
@@ -56,17 +57,24 @@ async def find(
 async def resolve_name(stack: Stack, client: SwarmClient, name: str) -> ApiObject | str:
     """Return the service with this full or short name, or else a volume's full name."""
     known: dict[str, ApiObject | str] = {}
+    own: set[str] = set()
     for service in await client.request("GET", "/services") or []:
         known[Service(service).name] = service
         for volume in homes.list_volumes(service):
             known.setdefault(volume, volume)
+        if names.BRANCH_LABEL not in Service(service).labels:
+            own.update([Service(service).name, *homes.list_volumes(service)])
 
     # A short name never selects a preview environment.
     specs = stack.swarm.services
     volumes = {volume for spec in specs.values() for volume in homes.list_volumes(spec)}
     matches = [other for other in known if other.partition("_")[2] == name]
     candidates = (
-        known.keys() & {name} or specs.keys() & matches or volumes.intersection(matches)
+        known.keys() & {name}
+        or specs.keys() & matches
+        or volumes.intersection(matches)
+        # After a failed update, the state still has the previous specs.
+        or own.intersection(matches)
     )
     if len(candidates) != 1:
         raise operate.ToolError(

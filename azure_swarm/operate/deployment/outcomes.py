@@ -3,6 +3,7 @@
 from azure_swarm import defaults, operate
 from azure_swarm.operate import messages, settings_files, terminal
 from azure_swarm.operate.deployment import releases, rollback_plans, surveys, swarm_list
+from azure_swarm.operate.hosts import data_guard
 from azure_swarm.operate.stack import pulumi_cli, release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
@@ -32,6 +33,16 @@ def show_upgrade_hints(stack: Stack) -> None:
                 f"An older azure-swarm rolled stack {stack.name} back to release {number}. "
                 "An 'up' deploys this checkout, so revert the bad change first."
             )
+
+
+def show_allowed_losses(stack: Stack) -> None:
+    """Remind the user of `allowDataLoss` entries, which later updates do not guard either."""
+    if allowed := data_guard.list_configured(stack):
+        command = stack.hints.pulumi("config rm allowDataLoss")
+        terminal.log(
+            f"allowDataLoss still lists {', '.join(allowed)}, so later updates may lose that "
+            f"data too. Unless it is disposable, run '{command}'."
+        )
 
 
 def has_updated_services(report: pulumi_cli.Report) -> bool:
@@ -100,10 +111,17 @@ def _show_serving(stack: Stack) -> None:
             "changed by a failed update" if name in deviating else f"release {number}"
         )
         terminal.log(f"  {name}: {version}, {tasks}")
-    if planner.record.services.keys() & set(deviating):
+    goal = "return to the last good release"
+    if remounted := planner.list_remounted(planner.record.services):
         terminal.log(
-            f"To return to the last good release, run '{stack.hints.make('rollback')}'."
+            f"A rollback does not undo the changed mounts of {', '.join(remounted)}. "
+            f"Fix or revert the change, and run '{stack.hints.make('up')}'. "
+            f"{rollback_plans.KEEP_MOUNTS}"
         )
+        deviating = list(filter(planner.can_roll_back, deviating))
+        goal = "roll back the other changes now"
+    if planner.record.services.keys() & set(deviating):
+        terminal.log(f"To {goal}, run '{stack.hints.make('rollback')}'.")
 
 
 def _is_service(urn: str) -> bool:

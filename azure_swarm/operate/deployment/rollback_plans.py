@@ -1,7 +1,7 @@
 """Decides which release each application returns to, and what a rollback cannot restore."""
 
 import dataclasses
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 
 from azure_swarm import operate
 from azure_swarm.engine_api import databases
@@ -9,6 +9,11 @@ from azure_swarm.operate.deployment import history, releases, surveys
 from azure_swarm.operate.stack import release_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import record, versions
+
+KEEP_MOUNTS = (
+    "When you revert the change, keep each new mount whose files were copied, "
+    "because its old source is out of date."
+)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -64,6 +69,19 @@ class Planner:
             if not versions.is_same_image(version.image, self._task_images[name]):
                 deviating.add(name)
         return sorted(deviating.difference(self._one_off))
+
+    def can_roll_back(self, name: str) -> bool:
+        """True if a service differs from its recorded version in what a rollback restores."""
+        target = self.record.services.get(name)
+        return target is not None and self._is_due(name, target)
+
+    def list_remounted(self, targets: Mapping[str, versions.Version]) -> list[str]:
+        """List the services whose mounts differ from those of the given versions."""
+        return [
+            name
+            for name in sorted(targets.keys() & self.running.keys())
+            if "mounts" in targets[name].list_changes(self.running[name])
+        ]
 
     def was_left_alone(self, name: str) -> bool:
         """True for a service that a failed `up` did update, and a rollback has kept."""
@@ -205,6 +223,8 @@ class Planner:
         kept = ", ".join(sorted(set(target.list_changes(running)) - parts.keys()))
         if kept:
             plan.left[name] = f"These changes of {name} are not rolled back: {kept}."
+            if self.list_remounted({name: target}):
+                plan.left[name] += f" {KEEP_MOUNTS}"
 
     def _is_due(self, name: str, target: versions.Version) -> bool:
         """True unless the tasks, the spec, the record and the state all have a version."""

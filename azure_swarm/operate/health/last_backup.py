@@ -1,12 +1,14 @@
-"""Looks up the data disk's most recent backup, for `status` and `doctor`."""
+"""Looks up the data disk's most recent backup, for `status`, `doctor` and `down`."""
 
 import datetime
 from collections.abc import Mapping
 
 from azure_swarm import operate
-from azure_swarm.operate import clouds
+from azure_swarm.engine_api import disk
+from azure_swarm.operate import clouds, terminal
 from azure_swarm.operate.health.observations import LastBackup
 from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
@@ -38,8 +40,8 @@ def find(desired: state.DesiredSwarm, cloud: clouds.Cloud) -> LastBackup | None:
                 return LastBackup(found[0].name, age, idle=idle)
 
             # Without a backup, the data has been at risk since the disk was created.
-            disk = await ManagedDisk(azure, disk_id).read()
-            age = _measure_age(disk["properties"]["timeCreated"])
+            managed_disk = await ManagedDisk(azure, disk_id).read()
+            age = _measure_age(managed_disk["properties"]["timeCreated"])
             return LastBackup("", age, idle=idle)
 
     try:
@@ -53,6 +55,21 @@ def list_newer_volumes(backup: LastBackup, added_at: Mapping[str, str]) -> list[
     if not backup.name:
         return []
     return [name for name, time in added_at.items() if _measure_age(time) < backup.age]
+
+
+def warn_of_newer_volumes(stack: Stack, backup: LastBackup | None) -> None:
+    """Name the mounted volumes whose current files the most recent backup does not have."""
+    place = stack.swarm.disk
+    if backup is None or place is None:
+        return
+    newer = list_newer_volumes(backup, state.read_volume_times(stack.export))
+    if missing := sorted(
+        set(newer).intersection(disk.collect_volumes(place["services"]))
+    ):
+        terminal.log(
+            "These volumes are not backed up, because they were added or renamed after the "
+            f"newest backup: {', '.join(missing)}. Run '{stack.hints.make('backup')}'."
+        )
 
 
 def _measure_age(time: str) -> datetime.timedelta:

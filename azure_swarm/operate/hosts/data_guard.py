@@ -14,7 +14,12 @@ from azure_swarm.providers.swarm.volumes import anonymous_volumes, copies
 
 def list_allowed(stack: Stack) -> list[str]:
     """Return `allowDataLoss` from the last update and from the stack's current settings."""
-    allowed = list(stack.swarm.allow_data_loss)
+    return [*stack.swarm.allow_data_loss, *list_configured(stack)]
+
+
+def list_configured(stack: Stack) -> list[str]:
+    """Return `allowDataLoss` from the stack's current settings."""
+    allowed: list[str] = []
     # Invalid settings must not prevent a recovery.
     with contextlib.suppress(operate.ToolError):
         allowed += (

@@ -7,7 +7,7 @@ change of a path that has files is refused, unless `allowDataLoss` lists the old
 import dataclasses
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject, Service, homes, mounts, names
+from azure_swarm.engine_api import ApiObject, Service, disk, homes, mounts, names
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import (
     anonymous_volumes,
@@ -156,10 +156,8 @@ def _find_obstacle(
             "(declare a volume with that 'name:')"
         )
     if not volume or transfer.new.subpath:
-        return (
-            "To keep them, keep that mount. If it came from a VOLUME of the image, add "
-            f"'{transfer.changes[0].path}' to the service's volumes"
-        )
+        change = transfer.changes[0]
+        return _advise_on_mount(change, wanted[change.service])
     if transfer.new.kind is not homes.Kind.DISK:
         return (
             "Files are copied only to the data disk. For that, use a named volume without "
@@ -178,8 +176,14 @@ def _find_obstacle(
 
     is_used = transfer.targets or _is_target_mounted(facts, transfer)
     if volume in filled or (is_used and not transfer.is_copied):
+        remark = ""
+        if data_loss.DISK in transfer.targets:
+            remark = (
+                f" Its folder on the data disk, {disk.FOLDER}/{volume}, "
+                "may hold an outdated or interrupted copy."
+            )
         return (
-            f"Volume '{volume}' has or receives other files. Keep the current mount, or "
+            f"Volume '{volume}' has or receives other files.{remark} Keep the current mount, or "
             "use a new volume name, to which 'up' copies the files"
         )
     for service in _list_others(facts, transfer):
@@ -192,6 +196,33 @@ def _find_obstacle(
                 "service, or remove it in an earlier update, and 'up' copies the files"
             )
     return ""
+
+
+def _advise_on_mount(change: mounts.Change, spec: ApiObject) -> str:
+    """Explain why a path has no volume to copy its files to, and how to keep the files."""
+    path = change.path
+    by_path = mounts.index(spec)
+    if path in by_path and change.new.subpath:
+        return (
+            f"The mount at {path} now has the subpath '{change.new.subpath}', to which "
+            "'up' does not copy files. To keep them, undo that change"
+        )
+    if path in by_path:
+        return (
+            f"The new {by_path[path].get('Type')} mount at {path} hides them. "
+            "To keep them, undo that change, or mount a named volume there"
+        )
+    for target, mount in by_path.items():
+        if mount.get("Source") == change.old.data:
+            return (
+                f"It is now mounted at {target}. To keep them, keep the mount at {path}"
+            )
+    if _name_source(change) == mounts.make_volume_name(change.service, path):
+        return (
+            "To keep them, keep that mount. If it came from a VOLUME of the image, add "
+            f"'{path}' to the service's volumes"
+        )
+    return "To keep them, keep that mount"
 
 
 def _list_others(facts: copies.Facts, transfer: Transfer) -> list[ApiObject]:
