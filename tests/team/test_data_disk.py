@@ -79,10 +79,10 @@ def test_a_new_disk_type_warns_until_the_data_disk_is_converted(ada, fast_lab):
     ada.set("dev", hostDiskType="Premium_LRS")
     text = ada.must("up --yes").text
     volumes = fast_lab.machines["dev"].volumes
-    assert "The data disk keeps its type StandardSSD_LRS" in text
+    assert "The data disk keeps its type StandardSSD_ZRS" in text
     assert f"/virtualMachines/{volumes.mounted_on} && az disk update" in text
 
-    advice = re.search(r"az disk update --ids (\S+) --sku (Premium_LRS)", text)
+    advice = re.search(r"az disk update --ids (\S+) --sku (Premium_ZRS)", text)
     convert_disk(fast_lab, *advice.groups())
     ada.must("refresh --yes")
 
