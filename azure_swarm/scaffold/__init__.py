@@ -9,6 +9,7 @@ draft          tries the application with its override file before anything is w
 adaptation     decides the override file's entries, with `kinds`, `mounts` and `images`
 suggestions    finds the remaining risks and their remedies, with `development`
 build_risks    finds the files and variables that a build is missing
+upstreams      finds the hosts that nginx cannot resolve
 override       formats the override file
 ports          chooses the public ports
 shapes         chooses the hosts

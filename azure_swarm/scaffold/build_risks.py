@@ -14,7 +14,9 @@ _SQLITE_SETTING = (
     r"backends\.sqlite3|adapter: *sqlite3|provider *= *\"sqlite\"|UseSqlite"
 )
 _SQLITE_VALUE = re.compile(r"(?i)\bsqlite|=file:")
-_BUILD_TIME_VARIABLE = re.compile(r"(?m)^(?:VITE|NEXT_PUBLIC|REACT_APP)_\w+")
+_BUILD_TIME_VARIABLE = re.compile(
+    r"(?m)^(?:export +)?((?:VITE|NEXT_PUBLIC|REACT_APP)_\w+)"
+)
 _SQL_SERVERS = ("MySQL", "PostgreSQL", "SQL Server", "Oracle")
 
 

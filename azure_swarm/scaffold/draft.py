@@ -15,6 +15,7 @@ from azure_swarm.scaffold import (
     ports,
     suggestions,
     trial,
+    upstreams,
 )
 
 _T = TypeVar("_T")
@@ -76,5 +77,6 @@ def create(
             *changes.warnings,
             *suggested.warnings,
             *build_risks.list_warnings(application),
+            *upstreams.list_warnings(application),
         ],
     )

@@ -204,6 +204,25 @@ def test_a_suggestion_ends_the_development_mode(repo, keys, expected):
     assert repo.adapt_again().warnings == []
 
 
+def test_a_proxy_that_names_a_disabled_tool_gets_a_warning(repo):
+    lines = [
+        "upstream app {",
+        "  server web:8000;",
+        "}",
+        "proxy_pass http://app;",
+        "proxy_pass http://adminer:8080/;",
+        "# proxy_pass http://old;",
+        "proxy_pass https://example.org;",
+    ]
+    repo.write({"site.conf": "\n".join(lines)})
+    proxy = {"image": "nginx", "volumes": ["./site.conf:/etc/nginx/site.conf:ro"]}
+
+    repo.adapt({"web": CHECKED, "proxy": proxy, "adminer": {"image": "adminer"}})
+
+    (warning,) = repo.draft.warnings
+    assert warning.startswith("An nginx configuration names adminer, which")
+
+
 def test_a_production_stage_is_suggested(repo):
     repo.write(
         {"Dockerfile": 'FROM x AS production\nFROM x\nCMD ["npm", "run", "dev"]'}
@@ -236,7 +255,10 @@ def test_an_image_that_only_fills_a_volume_becomes_a_job_with_a_warning(repo):
             "copies target/*.jar, which",
         ),
         (
-            {"Dockerfile": "FROM x\nRUN npm run build", ".env-template": "VITE_API=/"},
+            {
+                "Dockerfile": "FROM x\nRUN npm run build",
+                ".env-template": "export VITE_API=/",
+            },
             {},
             "does not get VITE_API",
         ),
