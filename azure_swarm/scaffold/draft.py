@@ -61,22 +61,17 @@ def create(
         return allow_outside(lambda: trial.read(name, merged, settings))
 
     application = read_adapted()
+    published = list(ports.publish_entry_point(application.model))
     # An existing project has chosen its ports already.
-    if "publicPorts" not in settings and (
-        published := list(ports.publish_entry_point(application.model))
-    ):
+    if published and "publicPorts" not in settings:
         changes.entries += published
         application = read_adapted()
+
     suggested = suggestions.plan(application)
-    entries = [*changes.entries, *suggested.entries]
-    return Draft(
-        application,
-        merged,
-        entries,
-        [
-            *changes.warnings,
-            *suggested.warnings,
-            *build_risks.list_warnings(application),
-            *upstreams.list_warnings(application),
-        ],
-    )
+    warnings = [
+        *changes.warnings,
+        *suggested.warnings,
+        *build_risks.list_warnings(application),
+        *upstreams.list_warnings(application),
+    ]
+    return Draft(application, merged, [*changes.entries, *suggested.entries], warnings)
