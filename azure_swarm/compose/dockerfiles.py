@@ -16,6 +16,8 @@ from azure_swarm.compose import conversion, model
 
 _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?-([^}$]*))?\})")
 _FLAGS = re.compile(r"^(--\S+\s+)+")
+# The keyword, the flags, and the paths, which may continue on further lines.
+_COPY = re.compile(r"(?im)^(COPY|ADD)[ \t]+((?:--\S+[ \t]+)*)((?:.*\\\n)*.+)")
 _HEREDOC = re.compile(r"""\s<<-?["']?([A-Za-z_]\w*)""")
 
 
@@ -40,6 +42,8 @@ class Stage:
     """True if the Dockerfile has a `HEALTHCHECK`. That of the base image is unknown."""
     launchers: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The arguments of the last `ENTRYPOINT` and of the last `CMD`, by keyword."""
+    user: str = ""
+    """The last `USER`, or empty if the base image decides."""
     workdir: str = "."
     """The working directory. It is relative while it depends on the base image."""
     copies: tuple[Copy, ...] = ()
@@ -110,6 +114,20 @@ def list_sources(build: conversion.Build) -> Iterator[str]:
                 yield from (posixpath.normpath(path).lstrip("/") for path in sources)
 
 
+def move_sources(text: str, folder: str) -> str:
+    """Return a Dockerfile for a wider context, in which `folder` is its former context."""
+
+    def move(match: re.Match[str]) -> str:
+        arguments = match[3].replace("\\\n", " ").strip()
+        if re.search("--from=|<<|://", match[0]):
+            return match[0]
+        *sources, destination = _split_paths(arguments, Stage())
+        paths = [posixpath.normpath(f"{folder}/{source}") for source in sources]
+        return f"{match[1]} {match[2]}{json.dumps([*paths, destination], ensure_ascii=False)}"
+
+    return _COPY.sub(move, text)
+
+
 def _find_stage(text: str, build: conversion.Build) -> Stage:
     preamble = Stage()
     stage = preamble
@@ -143,6 +161,8 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
             stage.has_health_check = arguments.upper() != "NONE"
         elif keyword in ("ENTRYPOINT", "CMD"):
             stage.launchers = {**stage.launchers, keyword: arguments}
+        elif keyword == "USER":
+            stage.user = _expand(arguments, stage.variables)
         elif keyword == "WORKDIR":
             folder = _expand(arguments.strip("\"'"), stage.variables)
             stage.workdir = posixpath.join(stage.workdir, folder)

@@ -255,6 +255,7 @@ class _Loader:
                 project.add(notice)
         normalization.normalize(project)
         overrides.warn_of_lost_data(project, self._removals)
+        overrides.warn_of_outdated_entries(project)
         if is_spec:
             self._read_env_files(project.services, project.refuse)
 

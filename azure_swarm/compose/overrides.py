@@ -46,6 +46,24 @@ def is_replaced(notice: model.Notice, files: Sequence[documents.Document]) -> bo
     return any(re.match(rf"{re.escape(key)}($|[.\[])", notice.full_key) for key in keys)
 
 
+def warn_of_outdated_entries(project: model.Project) -> None:
+    """Warn of a service whose tags replace nothing, because only a later file still has it."""
+    for document in project.named_files[1:]:
+        others = [other for other in project.files if other is not document]
+        paths = {
+            path[:2] for path in document.replaced if path[0] == "services" and path[2:]
+        }
+        for path in sorted(paths):
+            if path[1] in project.services and not any(
+                other.holds(path) for other in others
+            ):
+                reason = (
+                    "is deployed, although the earlier files no longer have this service. "
+                    "Remove or rename the entry in this file"
+                )
+                project.warn(path, reason)
+
+
 def warn_of_lost_data(project: model.Project, removals: Iterable[Removal]) -> None:
     """Warn of each removed mount for data that no other mount replaces."""
     for removal in removals:

@@ -7,10 +7,12 @@ from typing import Any, TypeVar
 
 from azure_swarm import compose
 from azure_swarm.compose import sections
+from azure_swarm.operate import projects
 from azure_swarm.scaffold import (
     adaptation,
     build_risks,
     choices,
+    mounts,
     override,
     ports,
     suggestions,
@@ -30,6 +32,7 @@ class Draft:
     """The given compose files, followed by the temporary override file."""
     entries: list[override.Entry]
     warnings: list[str]
+    data_folders: list[pathlib.Path]
 
 
 def create(
@@ -74,4 +77,7 @@ def create(
         *build_risks.list_warnings(application),
         *upstreams.list_warnings(application),
     ]
-    return Draft(application, merged, [*changes.entries, *suggested.entries], warnings)
+    if files[-1].match(f"{projects.FOLDER}/{override.FILE}") and files[:-1]:
+        warnings += mounts.list_hidden(trial.load(name, files[:-1], settings), project)
+    entries = [*changes.entries, *suggested.entries]
+    return Draft(application, merged, entries, warnings, changes.data_folders)

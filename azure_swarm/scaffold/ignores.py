@@ -44,14 +44,21 @@ def list_private(project: compose.Project) -> list[pathlib.Path]:
     return sorted({file.resolve() for file in files if file.suffix != ".example"})
 
 
-def plan(project: compose.Project, target: pathlib.Path, own: Iterable[str]) -> Lines:
+def plan(
+    project: compose.Project,
+    target: pathlib.Path,
+    own: Iterable[str],
+    data_folders: Sequence[pathlib.Path],
+) -> Lines:
     """Return the missing lines of all ignore files. `own` names our files in `target`."""
     private = list_private(project)
     paths = [target / name for name in (*own, *_LOCAL, ".gitignore")]
     # A build may need the team's other files in the folder.
     is_shared = not set(target.glob("*")) <= set(paths)
     return {
-        **plan_images(project, [*(paths if is_shared else [target]), *private]),
+        **plan_images(
+            project, [*(paths if is_shared else [target]), *private], data_folders
+        ),
         **plan_git(target.parent, private),
         **plan_lines(target / ".gitignore", _LOCAL),
     }
@@ -73,8 +80,12 @@ def list_tracked(project: compose.Project, folder: pathlib.Path) -> list[str]:
     return [path for path in paths if ask_git(folder, "ls-files", "--", path)]
 
 
-def plan_images(project: compose.Project, paths: Sequence[pathlib.Path]) -> Lines:
-    """Return the lines that keep paths, and git's history, from every build."""
+def plan_images(
+    project: compose.Project,
+    paths: Sequence[pathlib.Path],
+    data_folders: Sequence[pathlib.Path] = (),
+) -> Lines:
+    """Return the lines that keep paths, git's history and local data from every build."""
     lines = {}
     for context, file in dockerignore.list_contexts(project):
         if not context.is_dir():
@@ -88,6 +99,10 @@ def plan_images(project: compose.Project, paths: Sequence[pathlib.Path]) -> Line
             for path in inside
             if path not in ignored and not _is_wanted(project, context, file, path)
         ]
+        # The empty folder stays, because a new volume gets its owner.
+        for path in _list_inside(top, data_folders):
+            if f"{path}/file" not in ignored:
+                lines[file].append(f"{dockerignore.escape(path)}/*")
     return lines
 
 

@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 from collections.abc import Iterator, Mapping
 
 from azure_swarm import compose
@@ -81,37 +82,56 @@ def add_copies(
     service = project.services[name]
     path = ("services", name, "build")
     build = dockerfiles.find_build(project, name)
-    root = pathlib.Path(os.path.commonpath(list(copies)))
-    if build is None:
-        lines = [f"FROM {service.get('image')}"]
-        yield Entry(("services", name, "image"), None, tag=override.RESET)
-        yield Entry((*path, "context"), _write_path(project, root))
-        origin = ""
-    elif "build" not in service or not _has_dockerfile(build):
+    if build and ("build" not in service or not read_dockerfile(build)):
         # The service that builds this image adds the folders, or is refused.
         return
+
+    folders = [*copies, build.context] if build else list(copies)
+    context = pathlib.Path(os.path.commonpath(folders))
+    if build is None:
+        text = f"FROM {service.get('image')}"
+        yield Entry(("services", name, "image"), None, tag=override.RESET)
     else:
-        lines = dockerfiles.read_text(build).splitlines()
-        lines += [f"FROM {build.target}"] if build.target else []
+        text = _continue_dockerfile(build, context)
         for key in sorted({"dockerfile", "target"} & service["build"].keys()):
             yield Entry((*path, key), None, tag=override.RESET)
-        origin = "" if root.is_relative_to(build.context) else "--from=mounted "
-        if origin:
-            yield Entry(
-                (*path, "additional_contexts", "mounted"), _write_path(project, root)
-            )
-        else:
-            root = build.context
+    yield Entry((*path, "context"), _write_path(project, context))
 
+    lines = [line for line in text.splitlines() if line.strip()]
+    # On a laptop, the service can write to the mounted files.
+    user = find_user(project, name)
+    owner = f"--chown={user} " if user else ""
     for folder, target in copies.items():
-        paths = json.dumps([os.path.relpath(folder, root), target], ensure_ascii=False)
-        lines.append(f"COPY {origin}{paths}")
-    text = "\n".join(line for line in lines if line.strip())
-    yield Entry((*path, "dockerfile_inline"), override.escape(text))
+        paths = [os.path.relpath(folder, context), target]
+        lines.append(f"COPY {owner}{json.dumps(paths, ensure_ascii=False)}")
+    yield Entry((*path, "dockerfile_inline"), override.escape("\n".join(lines)))
 
 
-def _has_dockerfile(build: compose.Build) -> bool:
-    return bool(build.dockerfile_inline) or (build.context / build.dockerfile).is_file()
+def _continue_dockerfile(build: compose.Build, context: pathlib.Path) -> str:
+    """Return a Dockerfile's text for another context, ending in the stage that is built."""
+    text = dockerfiles.read_text(build)
+    if context != build.context:
+        # Docker 20.10 cannot build with additional contexts.
+        text = dockerfiles.move_sources(text, os.path.relpath(build.context, context))
+    return f"{text}\nFROM {build.target}" if build.target else text
+
+
+def find_user(project: compose.Project, name: str) -> str:
+    """Return the user that a service runs as, or an empty string for root or if unknown."""
+    build = dockerfiles.find_build(project, name)
+    user = project.services[name].get("user") or (
+        build and dockerfiles.read_stage(build).user
+    )
+    is_known = user and re.fullmatch(r"[\w.-]+(:[\w.-]+)?", user)
+    return str(user) if is_known and user not in ("root", "0") else ""
+
+
+def read_dockerfile(build: compose.Build) -> str:
+    """Return the text of a build's Dockerfile, or an empty string if it is missing."""
+    try:
+        return dockerfiles.read_text(build)
+    except OSError:
+        return ""
 
 
 def _write_path(project: compose.Project, folder: pathlib.Path) -> str:

@@ -37,6 +37,7 @@ _MANIFESTS = (
 )
 _HOME = re.compile(r"(^|'source': ')(~|\$\{?(HOME|APPDATA|USERPROFILE)\b)")
 _FILE_SUFFIXES = (*images.CODE_SUFFIXES, ".json", ".lock", ".toml")
+_SERVER_CODE = (".py", ".rb", ".php", ".ts")
 _MOST_FILES = 50
 
 
@@ -47,7 +48,7 @@ class _Action(enum.Enum):
     IN_IMAGE = (
         "The image replaces the mount of {}. A release discards files written there."
     )
-    COPY = "The build copies {} into the image."
+    COPY = "The build copies {} into the image. A release discards files written there."
     HIDES_IMAGE = (
         "The volume at {} is removed, because it would hide the image's files."
     )
@@ -80,6 +81,8 @@ def plan(project: compose.Project, ask: choices.Ask) -> override.Adaptation:
         if any(choice.action is not _Action.KEEP for choice in chosen):
             adaptation.entries += _list_entries(project, name, chosen, data)
     adaptation.warnings += _list_extended(project, by_service)
+    adaptation.warnings += _check_owners(project, by_service, data)
+    adaptation.data_folders += data
     adaptation.entries += [Entry(("volumes", key), {}) for key in data.values()]
     return adaptation
 
@@ -97,9 +100,37 @@ def _list_extended(
     if names:
         yield (
             f"The Dockerfile of {', '.join(names)} does not copy the mounted source code, so "
-            "the override file has an extended copy of it. Check that the image installs the "
-            "application's dependencies, or the service may not start."
+            "the override file has an extended copy of it, which ignores your later edits. "
+            "Check that the image installs the application's dependencies, or the service may "
+            "not start. Then move the COPY to your Dockerfile, and delete that copy."
         )
+
+
+def _check_owners(
+    project: compose.Project,
+    chosen: Mapping[str, list[_Choice]],
+    data: Mapping[pathlib.Path, str],
+) -> Iterator[str]:
+    """Warn of new volumes that belong to root, because Docker takes the owner from the image."""
+    for name, own in chosen.items():
+        user = images.find_user(project, name)
+        build = dockerfiles.find_build(project, name)
+        for choice, folder in itertools.product(own, data):
+            source = _find_local(choice.volume)
+            if not (user and build and source and folder.is_relative_to(source)):
+                continue
+            sets_owner = (
+                choice.action is _Action.COPY
+                or "chown" in images.read_dockerfile(build)
+            )
+            if not (sets_owner and folder.is_dir()) and not choice.volume.get(
+                "read_only"
+            ):
+                yield (
+                    f"Service '{name}' runs as {user}, and may be unable to write to the volume "
+                    f"for '{_show_path(project, folder)}'. The image must contain that folder "
+                    "with this owner."
+                )
 
 
 def _find_local(volume: _Volume) -> pathlib.Path | None:
@@ -133,13 +164,14 @@ def _name_data_folders(
             continue
         is_data = _DATA_NAME.fullmatch(posixpath.basename(target))
         if _is_code(project, folder):
-            uploads = _find_uploads(project, folder)
-            folders += [uploads] if uploads and uploads not in written else []
+            folders += [
+                path for path in _list_uploads(project, folder) if path not in written
+            ]
         elif is_data or posixpath.dirname(target) == "/var/lib":
             folders.append(folder)
 
     keys: dict[pathlib.Path, str] = {}
-    for folder in folders:
+    for folder in dict.fromkeys(folders):
         path = _show_path(project, folder)
         if ask(f"Do services write data to {path}? Keep it in a volume?", True):
             key = "-".join(re.findall(r"[A-Za-z0-9_]+", path)) or "files"
@@ -151,22 +183,43 @@ def _name_data_folders(
 
 def _is_code(project: compose.Project, folder: pathlib.Path) -> bool:
     has_manifest = any((folder / name).is_file() for name in _MANIFESTS)
-    return has_manifest or project.directory.is_relative_to(folder)
+    has_code = any(file.suffix in _SERVER_CODE for file in folder.iterdir())
+    return has_manifest or has_code or project.directory.is_relative_to(folder)
 
 
-def _find_uploads(project: compose.Project, code: pathlib.Path) -> pathlib.Path | None:
-    """Return the folder in a source tree that is for uploads, by its name and by git."""
+def _list_uploads(project: compose.Project, code: pathlib.Path) -> list[pathlib.Path]:
+    """List the folders in a source tree that are for uploads, by their names and by git."""
+    found: list[pathlib.Path] = []
     for path in _UPLOADS:
-        if os.path.isdir(code / path):
+        folder = code / path
+        if os.path.isdir(folder):
             # Django's media folder is for uploads even if it has sample files.
-            is_certain = path == "uploads" or (
-                path == "media" and (code / "manage.py").exists()
+            is_django = path == "media" and (code / "manage.py").exists()
+            is_data = (
+                is_django or folder.name == "uploads" or not _has_files(project, folder)
             )
-            if is_certain or not _has_files(project, code / path):
-                return code / path
-        elif "/" not in path and ignores.ask_git(code, "check-ignore", f"{path}/"):
-            return code / path
-    return None
+        else:
+            is_data = "/" not in path and bool(
+                ignores.ask_git(code, "check-ignore", f"{path}/")
+            )
+        if is_data and not any(folder in other.parents for other in found):
+            found.append(folder)
+    return found
+
+
+def list_hidden(original: compose.Project, merged: compose.Project) -> Iterator[str]:
+    """Warn of the local files that the team has mounted since the override file was written."""
+    for name in original.services.keys() & merged.services.keys():
+        targets = [volume["target"] for volume in merged.services[name]["volumes"]]
+        for choice in _choose_actions(original, name, {}):
+            path = _find_local(choice.volume)
+            is_needed = choice.action in (_Action.KEEP, _Action.READ_ONLY)
+            is_content = path and (path.is_file() or _has_files(original, path))
+            if is_needed and is_content and choice.volume["target"] not in targets:
+                yield (
+                    f"The override file hides the mount of '{choice.title}' in service "
+                    f"'{name}'. If the service needs it, add it under 'volumes: !override'."
+                )
 
 
 def _choose_actions(

@@ -2,6 +2,7 @@
 
 import dataclasses
 import json
+import pathlib
 import re
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
@@ -33,6 +34,8 @@ class Adaptation:
 
     entries: list[Entry] = dataclasses.field(default_factory=list)
     warnings: list[str] = dataclasses.field(default_factory=list)
+    data_folders: list[pathlib.Path] = dataclasses.field(default_factory=list)
+    """The local folders that volumes replace, whose files must not reach an image."""
 
 
 def suggest(

@@ -291,7 +291,9 @@ class _Writer:
         """Extend the ignore files, and write the project's missing files."""
         project = self._draft.application.project
         own = [*_FILES, _UNFINISHED]
-        for file, lines in ignores.plan(project, self._target, own).items():
+        for file, lines in ignores.plan(
+            project, self._target, own, self._draft.data_folders
+        ).items():
             if lines:
                 file.parent.mkdir(exist_ok=True)
                 ignores.append(file, lines)

@@ -20,7 +20,12 @@ CASES = {
 def test_compose_accepts_the_override_file(tmp_path, case, has_suggestions):
     services, sections = CASES[case]
     repo = repository.Repository(tmp_path)
-    repo.write({"php/Dockerfile": "FROM php AS dev\nRUN echo $HOME", ".env": "A=1"})
+    repo.write(
+        {
+            "php/Dockerfile": "FROM php AS dev\nCOPY a \\\n b /c/\nRUN echo $HOME",
+            ".env": "A=1",
+        }
+    )
     repo.adapt(services, **sections)
     if has_suggestions:
         repo.enable_suggestions()

@@ -3,7 +3,7 @@
 import pytest
 
 from azure_swarm import compose
-from azure_swarm.scaffold import review
+from azure_swarm.scaffold import ignores, review
 from tests.unit.scaffold.repository import list_mounts
 
 _BUILT_APART = "FROM node AS build\nWORKDIR /src\nCOPY . .\nFROM node\n"
@@ -68,23 +68,74 @@ def test_source_code_is_copied_into_a_pulled_image(repo):
     ]
 
 
-@pytest.mark.parametrize(("context", "flag"), [(".", ""), ("php", "--from=mounted ")])
-def test_a_dockerfile_without_the_source_code_is_extended(repo, context, flag):
-    text = (
-        "FROM php AS dev\nCOPY composer.json /app/\nRUN echo $HOME\nFROM dev AS other"
-    )
-    repo.write({f"{context}/Dockerfile": text})
+@pytest.mark.parametrize(
+    ("context", "copy"),
+    [
+        (".", "COPY --chmod=644 php.ini /etc/"),
+        ("php", 'COPY --chmod=644 ["php/php.ini", "/etc/"]'),
+    ],
+)
+def test_a_dockerfile_without_the_source_code_is_extended(repo, context, copy):
+    text = "FROM php AS dev\n{}\nRUN echo $HOME\nUSER app\nFROM dev AS other"
+    original = text.format("COPY --chmod=644 php.ini /etc/")
+    repo.write({f"{context}/Dockerfile": original, f"{context}/php.ini": "a"})
 
     repo.adapt(
         {"web": {"build": {"context": context, "target": "dev"}, "volumes": [".:/app"]}}
     )
 
     build = repo.model.builds["web"]
-    assert (
-        build.dockerfile_inline.strip() == f'{text}\nFROM dev\nCOPY {flag}[".", "/app"]'
+    ending = 'FROM dev\nCOPY --chown=app [".", "/app"]'
+    assert build.dockerfile_inline.strip() == f"{text.format(copy)}\n{ending}"
+    assert (build.context, build.target, build.options) == (repo.folder, "", {})
+    (warning,) = repo.draft.warnings
+    assert warning.startswith("The Dockerfile of web does not copy the mounted")
+
+
+def test_each_uploads_folder_gets_a_volume_and_keeps_its_files_out_of_the_image(repo):
+    files = ("main.py", "storage/.keep", "public/uploads/customer.pdf")
+    repo.write({f"src/{name}": "x" for name in files})
+
+    services = repo.adapt(
+        {"web": {"image": "python", "command": "x", "volumes": ["./src:/srv"]}}
     )
-    assert build.target == ""
-    assert "The Dockerfile of web does not copy the mounted" in repo.draft.warnings[0]
+
+    assert list(list_mounts(services["web"])) == ["/srv/storage", "/srv/public/uploads"]
+    lines = ignores.plan_images(
+        repo.draft.application.project, [], repo.draft.data_folders
+    )
+    assert lines == {
+        repo.folder / "src/.dockerignore": ["storage/*", "public/uploads/*"]
+    }
+
+
+@pytest.mark.parametrize(("flag", "count"), [("", 1), ("--chown=app", 0)])
+def test_a_volume_that_would_belong_to_root_gets_a_warning(repo, flag, count):
+    dockerfile = f"FROM x\nCOPY {flag} . /app\nUSER app"
+    repo.write({"Dockerfile": dockerfile, "uploads/.keep": ""})
+
+    repo.adapt({"web": {"build": ".", "volumes": [".:/app"]}})
+
+    assert sum("unable to write" in text for text in repo.draft.warnings) == count
+
+
+def test_a_second_run_names_a_new_mount_that_the_override_file_hides(repo):
+    repo.adapt({"web": {"build": ".", "volumes": [".:/app"]}})
+    changed = "services: {web: {build: ., volumes: ['.:/app', './a.conf:/a.conf:ro']}}"
+    repo.write({"compose.yaml": changed, "a.conf": "a"})
+
+    (warning,) = repo.adapt_again().warnings
+
+    assert warning.startswith("The override file hides the mount of './a.conf'")
+
+
+def test_the_entry_of_a_removed_service_gets_a_warning_although_it_has_a_build(repo):
+    repo.adapt({"web": {"image": "nginx", "volumes": [".:/www"]}})
+    repo.write({"compose.yaml": "services: {renamed: {image: nginx}}"})
+
+    notices = repo.adapt_again().application.model.warnings
+
+    assert any("Remove or rename the entry" in notice.reason for notice in notices)
 
 
 def test_other_mounts_keep_their_variables_and_options(repo):
