@@ -156,6 +156,10 @@ def test_run_passes_all_streams_and_the_exit_code(user):
     assert done.stderr == BYTES
 
 
+def test_run_without_a_command_runs_that_of_the_image(user):
+    assert must(user, "azure-swarm run bare").stdout == b"own command\n"
+
+
 def test_run_needs_no_shell_and_keeps_secrets_configs_and_variables(user):
     files = "/run/secrets/token /recipe /proc/1/cmdline /proc/1/environ -"
 
@@ -326,3 +330,20 @@ def test_a_new_host_gets_the_image_volume_and_a_formerly_anonymous_one(user, mig
     assert user.sandbox.find("manager-0") != old_host
     assert query(user, "TABLE kept", "old") == "42"
     assert read_rows(user) == ROWS
+
+
+def test_a_renamed_volume_is_restored_from_its_old_name(user, migrated):
+    user.run("azure-swarm", "backup")
+    with edit_compose(user) as content:
+        content["services"]["web"]["volumes"] = ["files:/app/uploads"]
+        content["volumes"]["files"] = None
+    user.run("azure-swarm", "up")
+    must(user, "azure-swarm exec web -- 'echo damaged > /app/uploads/logo.png'")
+
+    refused = shell(user, "azure-swarm restore gallery_files")
+    must(user, "azure-swarm restore gallery_files --from-volume gallery_uploads")
+
+    assert refused.returncode == 1
+    assert b"--from-volume OLD_NAME" in refused.stderr
+    assert b"gallery_uploads" in refused.stderr
+    assert must(user, "azure-swarm cp files:logo.png - | tar -xO").stdout == BYTES

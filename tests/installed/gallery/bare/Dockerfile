@@ -7,3 +7,4 @@ COPY --from=packages /usr/bin/busybox /busybox
 ENV LD_PRELOAD=/allocator.so
 USER 65532
 ENTRYPOINT ["/busybox"]
+CMD ["echo", "own command"]
