@@ -29,7 +29,7 @@ from azure_swarm.providers.swarm.transport import (
     ssh_hosts,
 )
 from azure_swarm.sandbox import endpoint, home, plugin
-from azure_swarm.scaffold import project
+from azure_swarm.scaffold import review
 from tests import certificates
 from tests.doubles import azure_cli, memory_services, memory_tasks, memory_volumes
 from tests.sandbox import pulumi_project
@@ -123,10 +123,7 @@ class Lab(contextlib.ExitStack):
         ada.git("init", "--initial-branch=main")
 
         # The review of the new project takes seconds, and writes nothing.
-        with (
-            mock.patch.object(project._Writer, "_preview_draft", return_value={}),
-            mock.patch.object(project._Writer, "_review_stack"),
-        ):
+        with mock.patch.object(review, "preview", return_value=(mock.MagicMock(), [])):
             ada.must(_INIT, cloud=None)
         ada.install()
         extras = dict.fromkeys(["backups", "lock", "logRetentionDays", "zones"])
