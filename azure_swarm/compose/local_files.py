@@ -31,7 +31,7 @@ from azure_swarm.compose import (
 )
 from azure_swarm.engine_api import ApiObject, mounts
 
-_MOST_FILES = 50
+MOST_FILES = 50
 _NAME_LENGTH = 12
 # A key may follow its certificate in the same file.
 _PRIVATE_KEY = re.compile(rb"^-----BEGIN [A-Z0-9 ]*PRIVATE KEY", re.MULTILINE)
@@ -213,7 +213,7 @@ def _refuse_source_code(
     is_whole = any(root.is_relative_to(folder) for root in roots)
     is_built = any(folder.is_relative_to(context) for context in contexts)
     files = filter(_has_content, local_folders.find_entries(folder))
-    is_large = any(itertools.islice(files, _MOST_FILES, None))
+    is_large = any(itertools.islice(files, MOST_FILES, None))
     if not (is_whole or is_built or is_large):
         return
 
@@ -265,10 +265,10 @@ def _list_files(
         elif os.path.islink(entry):
             links.append(entry)
 
-    if len(files) > _MOST_FILES:
+    if len(files) > MOST_FILES:
         raise errors.Refusal(
             f"must not mount {folder}, since it has {len(files)} files, and only "
-            f"{_MOST_FILES} can be copied to the nodes. {_USE_IMAGE}"
+            f"{MOST_FILES} can be copied to the nodes. {_USE_IMAGE}"
         )
     for missing, why in (
         (empty, "an empty file cannot travel"),

@@ -11,7 +11,13 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.compose import conversion, dockerfiles, local_folders, model
+from azure_swarm.compose import (
+    conversion,
+    dockerfiles,
+    local_files,
+    local_folders,
+    model,
+)
 from azure_swarm.engine_api import homes
 from azure_swarm.scaffold import choices, ignores, images, override
 from azure_swarm.scaffold.override import Entry
@@ -38,7 +44,6 @@ _MANIFESTS = (
 _HOME = re.compile(r"(^|'source': ')(~|\$\{?(HOME|APPDATA|USERPROFILE)\b)")
 _FILE_SUFFIXES = (*images.CODE_SUFFIXES, ".json", ".lock", ".toml")
 _SERVER_CODE = (".py", ".rb", ".php", ".ts")
-_MOST_FILES = 50
 
 
 class _Action(enum.Enum):
@@ -270,9 +275,9 @@ def _choose_action(
 def _fits_configs(folder: pathlib.Path) -> bool:
     """True if a folder's files are few and small enough to reach the hosts as configs."""
     found = filter(os.path.isfile, local_folders.find_entries(folder))
-    files = list(itertools.islice(found, _MOST_FILES + 1))
+    files = list(itertools.islice(found, local_files.MOST_FILES + 1))
     limit = conversion.MAXIMUM_DATA["configs"]
-    return len(files) <= _MOST_FILES and all(
+    return len(files) <= local_files.MOST_FILES and all(
         file.stat().st_size <= limit for file in files
     )
 
