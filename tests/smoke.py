@@ -29,7 +29,7 @@ from typing import Any
 import yaml
 
 from azure_swarm import operate
-from azure_swarm.arm import images, offers, sizes
+from azure_swarm.arm import images, quotas, sizes
 from azure_swarm.components import validators
 from azure_swarm.operate import messages, settings_files
 from azure_swarm.providers.swarm.volumes import snapshots
@@ -270,14 +270,14 @@ def choose_other_size(settings: Mapping[str, Any]) -> str:
     )
 
 
-def list_machines(settings: Mapping[str, Any]) -> list[offers.Machine]:
+def list_machines(settings: Mapping[str, Any]) -> list[quotas.Machine]:
     """List the machines that exist at the same time during the run."""
     trusted = images.get_image(settings["hostImage"]).trusted_launch
     return [
-        offers.Machine("the jump host", settings["jumpSize"]),
-        offers.Machine("the manager", settings["managerSize"], trusted=trusted),
-        offers.Machine("the worker", settings["workerSize"], trusted=trusted),
-        offers.Machine(
+        quotas.Machine("the jump host", settings["jumpSize"]),
+        quotas.Machine("the manager", settings["managerSize"], trusted=trusted),
+        quotas.Machine("the worker", settings["workerSize"], trusted=trusted),
+        quotas.Machine(
             "the second worker", choose_other_size(settings), trusted=trusted
         ),
     ]
@@ -288,7 +288,7 @@ def list_problems(settings: Mapping[str, Any]) -> list[str]:
     subscription = settings.get("azure-native:subscriptionId") or os.environ.get(
         "ARM_SUBSCRIPTION_ID", ""
     )
-    found = operate.run(offers.ask(settings["location"], subscription))
+    found = operate.run(quotas.ask(settings["location"], subscription))
     return list(found.list_problems(list_machines(settings))) if found else []
 
 

@@ -27,7 +27,7 @@ reads it. A file passes through the modules in this order:
     versions         finds the keys that need a newer engine
 
 `refusals` and `differences` serve the commands `check` and `diff` of `__main__`, and
-`reference` writes the table of keys in the docs. `readings` lists what earlier releases
+`reference` writes the table of keys in the docs. `behavior_changes` lists what earlier releases
 have read differently.
 """
 

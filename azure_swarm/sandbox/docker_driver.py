@@ -416,7 +416,7 @@ class DockerDriver(Driver):
 
     @contextlib.asynccontextmanager
     async def _take_turn(self) -> AsyncIterator[None]:
-        """Wait for other processes, such as a command that opens a door during its `up`."""
+        """Wait for other processes, such as a command that adds a temporary firewall rule."""
         lock = os.open(self._home.folder / "reconcile.lock", os.O_CREAT, 0o600)
         try:
             await asyncio.to_thread(fcntl.flock, lock, fcntl.LOCK_EX)

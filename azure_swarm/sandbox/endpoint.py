@@ -17,10 +17,10 @@ from typing import Any, TypeVar
 
 from azure_swarm import user_files
 from azure_swarm.providers import kit
-from azure_swarm.sandbox import arm, certificates, troubles
+from azure_swarm.sandbox import arm, certificates, fault_injection
+from azure_swarm.sandbox.fault_injection import Answer
 from azure_swarm.sandbox.home import SUBSCRIPTION, Home
 from azure_swarm.sandbox.store import Record
-from azure_swarm.sandbox.troubles import Answer
 from azure_swarm.sandbox.types import alerts, backups, blobs
 from azure_swarm.sandbox.types.compute import VirtualMachine
 from azure_swarm.sandbox.types.disks import Disk, OperationFailed, Snapshot
@@ -127,7 +127,9 @@ class Resources:
 
     async def answer(self, method: str, target: str, body: kit.Plain) -> Answer:
         """Return status, headers and content of the answer to a request."""
-        return await troubles.answer(self._serve, self._url, method, target, body)
+        return await fault_injection.answer(
+            self._serve, self._url, method, target, body
+        )
 
     async def _serve(self, method: str, target: str, body: kit.Plain) -> Answer:
         try:
@@ -269,7 +271,7 @@ class Resources:
             reason = {"code": error.code, "message": error.message}
             query = urllib.parse.urlencode(reason)
         address = f"{self._url}/subscriptions/{SUBSCRIPTION}{_OPERATIONS}/0?{query}"
-        return {troubles.OPERATION: address, "Retry-After": "0"}
+        return {fault_injection.OPERATION: address, "Retry-After": "0"}
 
     def _find(self, kind: type[_Type]) -> _Type:
         found = self._types[kind]

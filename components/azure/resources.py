@@ -14,7 +14,7 @@ from typing import Any, Protocol, runtime_checkable
 import pulumi
 
 from azure_swarm import plugins, ssh
-from azure_swarm.arm import doors
+from azure_swarm.arm import temporary_rules
 from azure_swarm.providers.swarm import sdk
 
 Access = ssh.SshAccess[pulumi.Input[str]]
@@ -105,7 +105,7 @@ def make_dependent(
     return pulumi.Output.all(value, *others).apply(lambda known: str(known[0]))
 
 
-def wait_for_door(
+def wait_for_temporary_rule(
     firewall: pulumi.CustomResource,
     output: pulumi.Output[str],
 ) -> pulumi.Output[str]:
@@ -115,7 +115,7 @@ def wait_for_door(
     have that rule yet, and azure-native overwrites all rules when it updates a firewall. In a
     preview or without `--admit`, the output is returned unchanged.
     """
-    socket = os.environ.get(doors.SOCKET)
+    socket = os.environ.get(temporary_rules.SOCKET)
     if not socket or pulumi.runtime.is_dry_run():
         return output
 
@@ -147,3 +147,7 @@ def keep_known(
     fixed = sdk.FixedOutput(f"{name}-known", args, opts)
     # Also depend on the owner, because a generated ARM template has no `FixedOutput` to wait for.
     return make_dependent(fixed.value, owner.id)
+
+
+# The former name, kept so that existing imports work.
+wait_for_door = wait_for_temporary_rule

@@ -62,7 +62,9 @@ class Bastion(pulumi.ComponentResource):
             security_rules=security_rules.make_bastion_rules(args["operator_networks"]),
             opts=child,
         )
-        security_group_id = resources.wait_for_door(security_group, security_group.id)
+        security_group_id = resources.wait_for_temporary_rule(
+            security_group, security_group.id
+        )
         subnet = azure_network.Subnet(
             f"{name}-subnet",
             resource_group_name=place.group_name,

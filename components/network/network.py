@@ -135,7 +135,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             ),
             opts=self._options,
         )
-        self.security_group_id = resources.wait_for_door(
+        self.security_group_id = resources.wait_for_temporary_rule(
             security_group, security_group.id
         )
 

@@ -177,7 +177,7 @@ class PrivateRegistry(pulumi.ComponentResource):
 
         self._registry_name = self._registry.name
         if firewall:
-            self._registry_name = resources.wait_for_door(
+            self._registry_name = resources.wait_for_temporary_rule(
                 self._registry, self._registry.name
             )
 

@@ -16,9 +16,9 @@ from azure_swarm.components import inputs, last_update
 from azure_swarm.components.host import present
 from azure_swarm.components.swarm import env_values, upgrades
 from azure_swarm.compose import (
+    behavior_changes,
     env_sources,
     interpolation,
-    readings,
     secret_texts,
     stand_ins,
 )
@@ -137,7 +137,7 @@ def _list_changed_variables(
     if not running or not unset:
         return set()
 
-    baseline = readings.convert_again(project, project.given)
+    baseline = behavior_changes.convert_again(project, project.given)
     kept = running & baseline.services.keys() & model.services.keys()
     changes = {service: _compare(model, service) for service in kept}
     lost = set()
@@ -165,7 +165,7 @@ def _convert_with(
         environment = interpolation.chain(invented, project.given.environment)
         options = dataclasses.replace(project.given, environment=environment)
         with contextlib.suppress(compose.ComposeError):
-            probe = readings.convert_again(project, options)
+            probe = behavior_changes.convert_again(project, options)
             if probe != baseline:
                 return probe
     return baseline
@@ -190,8 +190,8 @@ def _differ(
     paths: Collection[str],
 ) -> bool:
     """True if two conversions give a service different values at one of the paths."""
-    old = readings.flatten(first, service)
-    new = readings.flatten(second, service)
+    old = behavior_changes.flatten(first, service)
+    new = behavior_changes.flatten(second, service)
     return any(old.get(path) != new.get(path) for path in paths)
 
 
@@ -210,7 +210,9 @@ def _compare(model: compose.StackSpec, service: str) -> set[str]:
     return {path for path in changes if not path.endswith(_DERIVED)}
 
 
-def _flatten_with_secrets(model: compose.StackSpec, service: str) -> readings.Fields:
+def _flatten_with_secrets(
+    model: compose.StackSpec, service: str
+) -> behavior_changes.Fields:
     """Return the fields of a service, with secret settings in place of placeholders."""
     known = {key: text for key, text in model.outputs.items() if isinstance(text, str)}
 
@@ -232,7 +234,7 @@ def _flatten_with_secrets(model: compose.StackSpec, service: str) -> readings.Fi
     for spec in (*filled.configs.values(), *filled.secrets.values()):
         text = fill(base64.b64decode(spec["Data"]).decode(errors="surrogateescape"))
         spec["Data"] = base64.b64encode(text.encode(errors="surrogateescape")).decode()
-    return readings.flatten(filled, service)
+    return behavior_changes.flatten(filled, service)
 
 
 def _get_list(path: str) -> str:

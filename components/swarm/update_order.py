@@ -10,7 +10,7 @@ from azure_swarm import compose
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import placement
 from azure_swarm.compose import dockerfiles
-from azure_swarm.engine_api import Service, homes, judgement, roles
+from azure_swarm.engine_api import Service, homes, roles, rollout_status
 
 _POLICIES = ("UpdateConfig", "RollbackConfig")
 
@@ -51,7 +51,7 @@ def has_health_check(model: compose.StackSpec, key: str) -> bool:
     """True if a service has a health check in its compose file or in its Dockerfile."""
     spec = model.services[key]
     if Service(spec).health_check.get("Test"):
-        return judgement.has_health_check(spec)
+        return rollout_status.has_health_check(spec)
     build = model.builds.get(model.built_by.get(key, key))
     return build is not None and dockerfiles.read_stage(build).has_health_check
 

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 from azure_swarm import compose, failures
 from azure_swarm.components import last_update
 from azure_swarm.components.host import present
-from azure_swarm.compose import readings
+from azure_swarm.compose import behavior_changes
 from azure_swarm.engine_api import ApiObject, comparison, names
 from azure_swarm.providers.swarm import sdk
 
@@ -34,16 +34,18 @@ def explain(
     behind = []
     for name, spec in model.services.items():
         count = int(counts.get(spec["Name"], 0))
-        if new := readings.READINGS[count:]:
+        if new := behavior_changes.READINGS[count:]:
             behind += [(name, last, new) for last in present.list_specs(spec["Name"])]
     if not behind:
         return
 
-    dotenv = readings.find_dotenv_fields(project)
+    dotenv = behavior_changes.find_dotenv_fields(project)
     for name, last, new in behind:
         running = flatten_running(last)
-        wanted = readings.flatten(model, name)
-        service = readings.Service(project, name, running, wanted, dotenv.get(name, {}))
+        wanted = behavior_changes.flatten(model, name)
+        service = behavior_changes.Service(
+            project, name, running, wanted, dotenv.get(name, {})
+        )
         for reading in new:
             if reading.applies(service):
                 file, line = project.locate(("services", name))
@@ -52,15 +54,15 @@ def explain(
                 yield compose.Notice(file, line, "", "", reason)
 
 
-def flatten_running(spec: ApiObject) -> readings.Fields:
-    """Flatten a deployed service's spec so that it can be compared with `readings.flatten`."""
+def flatten_running(spec: ApiObject) -> behavior_changes.Fields:
+    """Flatten a deployed service's spec for comparison with `behavior_changes.flatten`."""
     return dict(comparison.flatten(names.replace_references(spec, _map_references())))
 
 
 def _map_references() -> dict[str, str]:
     """Map the IDs of deployed networks, configs and secrets to their name-based references.
 
-    The references have the format that `readings.Fields` uses.
+    The references have the format that `behavior_changes.Fields` uses.
     """
     references = {}
     for kind, (field, prefix) in _OBJECTS.items():
@@ -82,5 +84,5 @@ async def count_readings(
     counts = {}
     for name, service in services.items():
         if await failures.list_succeeded([service]):
-            counts[model.services[name]["Name"]] = len(readings.READINGS)
+            counts[model.services[name]["Name"]] = len(behavior_changes.READINGS)
     return counts

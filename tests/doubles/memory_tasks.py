@@ -28,7 +28,7 @@ _NANO = 1e9
 _ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
-class PassingFault(dict[str, str]):
+class TransientFault(dict[str, str]):
     """A fault that some nodes have for a while, for `Objects.faults`."""
 
     def __init__(self, fault: str, seconds: float, *nodes: str) -> None:

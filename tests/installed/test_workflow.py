@@ -19,7 +19,7 @@ import sys
 import pytest
 import yaml
 
-from azure_swarm.arm import catalogue, doors
+from azure_swarm.arm import catalogue, temporary_rules
 from azure_swarm.sandbox import home, store
 from azure_swarm.scaffold import project
 from tests import checkout, waiting
@@ -235,7 +235,7 @@ def edit_rules(user, edit):
     """Change the security rules of test behind everybody's back."""
     with store.Store(user.sandbox.state / "resources.json").transaction() as records:
         for record in records.values():
-            if record.token == doors.GROUP and "-test-" in record.group:
+            if record.token == temporary_rules.GROUP and "-test-" in record.group:
                 edit(record.inputs["securityRules"])
 
 

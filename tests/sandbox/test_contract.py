@@ -11,7 +11,7 @@ import urllib.parse
 
 import pytest
 
-from azure_swarm.engine_api import automation, judgement, nodes, platforms
+from azure_swarm.engine_api import automation, nodes, platforms, rollout_status
 from azure_swarm.providers.swarm.services import changes
 from azure_swarm.providers.swarm.transport.hosts import EngineError
 from tests.sandbox import contract_swarm
@@ -595,13 +595,15 @@ def test_failing_tasks_of_a_job_start_each_other_until_none_may_run(swarm):
     job = create(swarm, spec)
 
     def list_failed():
-        return judgement.list_in(list_tasks(swarm, job), "failed")
+        return rollout_status.list_in(list_tasks(swarm, job), "failed")
 
     wait_for(swarm, lambda: len(list_failed()) >= 4, seconds=180)
     mode = automation.make_ended_mode(spec)
     update(swarm, f"/services/{job}", lambda live: live.update(Mode=mode))
     listed = swarm.request("GET", "/nodes")
-    wait_for(swarm, lambda: not judgement.list_alive(list_tasks(swarm, job), listed))
+    wait_for(
+        swarm, lambda: not rollout_status.list_alive(list_tasks(swarm, job), listed)
+    )
 
     service = swarm.request("GET", f"/services/{job}")
     assert automation.is_ended(service["Spec"])
@@ -622,7 +624,7 @@ def test_an_update_on_full_nodes_goes_on_once_the_service_is_scaled_down(swarm):
     def has_a_homeless_successor():
         tasks = list_tasks(swarm, service)
         new = [task for task in tasks if task["Spec"].get("ForceUpdate")]
-        return judgement.finds_no_node(new)
+        return rollout_status.finds_no_node(new)
 
     wait_for(swarm, lambda: list_versions() == [0, 0])
     update(swarm, path, lambda spec: spec["TaskTemplate"].update(ForceUpdate=1))
@@ -939,7 +941,7 @@ def test_a_task_stays_on_a_node_that_its_new_platforms_exclude(swarm):
             Mode={"Replicated": {"Replicas": 2}},
         ),
     )
-    wait_for(swarm, lambda: judgement.finds_no_node(list_tasks(swarm, service)))
+    wait_for(swarm, lambda: rollout_status.finds_no_node(list_tasks(swarm, service)))
 
     assert _wait_for_task(swarm, service) == task
 
@@ -971,4 +973,4 @@ def test_a_task_whose_image_cannot_be_pulled_is_known_as_such(swarm, image):
         tasks = list_tasks(swarm, service)
         return [task for task in tasks if task["Status"]["State"] == "rejected"]
 
-    assert judgement.lacks_image(wait_for(swarm, list_rejected)[0])
+    assert rollout_status.lacks_image(wait_for(swarm, list_rejected)[0])

@@ -8,7 +8,7 @@ import pytest
 
 from azure_swarm import defaults, operate
 from azure_swarm.cli.commands import restore
-from azure_swarm.engine_api import judgement
+from azure_swarm.engine_api import rollout_status
 from azure_swarm.operate import stacks
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
@@ -135,7 +135,7 @@ def test_a_restore_fails_if_the_service_exits_within_its_monitor_period(story):
     async def crash():
         while True:
             await asyncio.sleep(3)
-            for task in judgement.list_in(swarm.objects.tasks.values(), "running"):
+            for task in rollout_status.list_in(swarm.objects.tasks.values(), "running"):
                 memory_volumes.fail(swarm, task, "task: non-zero exit (1)")
 
     async def restore_while_crashing():

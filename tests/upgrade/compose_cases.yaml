@@ -184,7 +184,7 @@ cases:
       services:
         api: {image: node, ulimits: {memlock: 9223372036854775807}}
 
-# The differences that need no entry in READINGS (azure_swarm/compose/readings.py).
+# The differences that need no entry in READINGS (azure_swarm/compose/behavior_changes.py).
 # `case` and `difference` are regular expressions. The preview must have the text in `says`.
 reasons:
   - case: own/dotenv-and-objects|own/local-files

@@ -8,7 +8,7 @@ from unittest import mock
 import pytest
 
 from azure_swarm.components import last_update
-from azure_swarm.compose import readings
+from azure_swarm.compose import behavior_changes
 from azure_swarm.engine_api import comparison, names
 from tests.upgrade import compose_cases, project, releases
 
@@ -84,7 +84,7 @@ def find_reason(case, difference, result):
     kind, name, path = difference
     said = "\n".join([result["refused"], *result["warnings"]])
     # `.env`, the first, may change any field.
-    for reading in reversed(readings.READINGS):
+    for reading in reversed(behavior_changes.READINGS):
         cause = reading.cause.format(name=name, variables="\0")
         is_named = re.search(re.escape(cause).replace("\0", ".+"), said)
         if kind == "Service" and path and is_named and re.search(reading.fields, path):
@@ -133,14 +133,14 @@ def test_each_difference_has_a_reason(release):
     assert not unstated, "\n".join(
         [
             f"These files meant something else to {release}. Keep that, or add the cause "
-            "to READINGS in azure_swarm/compose/readings.py and to docs/upgrade.md:",
+            "to READINGS in azure_swarm/compose/behavior_changes.py and to docs/upgrade.md:",
             *unstated,
         ]
     )
 
 
 def test_each_reason_is_needed():
-    stated = {reading.cause for reading in readings.READINGS}
+    stated = {reading.cause for reading in behavior_changes.READINGS}
     stated |= {reason["reason"] for reason in REASONS}
 
     needed = set().union(*(list_reasons(release).values() for release in RELEASES))
@@ -150,7 +150,7 @@ def test_each_reason_is_needed():
 
 @pytest.mark.parametrize("release", RELEASES)
 def test_the_preview_names_one_cause_for_each_service_that_it_changes(release):
-    causes = [reading.cause for reading in readings.READINGS]
+    causes = [reading.cause for reading in behavior_changes.READINGS]
     explained = {
         (case, name, reason)
         for (case, _, name, _), reason in list_reasons(release).items()

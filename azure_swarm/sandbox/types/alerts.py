@@ -11,8 +11,8 @@ import urllib.request
 
 from azure_swarm.providers import kit
 from azure_swarm.sandbox import arm
+from azure_swarm.sandbox.fault_injection import Answer
 from azure_swarm.sandbox.store import Record
-from azure_swarm.sandbox.troubles import Answer
 
 _INSIGHTS = arm.PROVIDERS + "Microsoft.Insights/"
 _FREQUENCIES = ("PT1M", "PT5M", "PT15M", "PT30M", "PT1H")

@@ -5,15 +5,15 @@ import collections
 
 import pytest
 
-from azure_swarm.arm import catalogue, offers, sizes
+from azure_swarm.arm import catalogue, quotas, sizes
 from azure_swarm.operate import settings_files
 from azure_swarm.sandbox.types import compute
 from tests import smoke
 from tests.doubles import azure_cli
 from tests.unit.stacks import environments
 
-_MANAGER = offers.Machine("manager-0", "Standard_B2als_v2", "1")
-_WORKER = offers.Machine("worker-0", "Standard_B2als_v2", "2")
+_MANAGER = quotas.Machine("manager-0", "Standard_B2als_v2", "1")
+_WORKER = quotas.Machine("worker-0", "Standard_B2als_v2", "2")
 _OTHERS = [sku for sku in azure_cli.SKUS if sku["name"] != "Standard_B2als_v2"]
 
 
@@ -26,7 +26,7 @@ def folder(tmp_path, monkeypatch):
 
 def list_problems():
     """List what is wrong with a manager and a worker."""
-    found = asyncio.run(offers.ask("westeurope"))
+    found = asyncio.run(quotas.ask("westeurope"))
     assert found is not None
     return list(found.list_problems([_MANAGER, _WORKER]))
 
@@ -126,15 +126,15 @@ def test_a_size_that_has_the_same_problem_is_not_suggested(folder):
 )
 def test_without_an_answer_nothing_is_known(folder, command, monkeypatch):
     azure_cli.write_script(folder, command)
-    monkeypatch.setattr(offers, "_ASK_SECONDS", 1)
+    monkeypatch.setattr(quotas, "_ASK_SECONDS", 1)
 
-    assert asyncio.run(offers.ask("westeurope")) is None
+    assert asyncio.run(quotas.ask("westeurope")) is None
 
 
 def test_without_the_cli_nothing_is_known(monkeypatch):
     monkeypatch.setenv("PATH", "/nowhere")
 
-    assert asyncio.run(offers.ask("westeurope")) is None
+    assert asyncio.run(quotas.ask("westeurope")) is None
 
 
 def make_row(name, machines):

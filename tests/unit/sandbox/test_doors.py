@@ -9,7 +9,7 @@ import socket
 import pytest
 
 from azure_swarm import operate
-from azure_swarm.arm import doors
+from azure_swarm.arm import temporary_rules
 from azure_swarm.operate import clouds
 from azure_swarm.operate.azure import admission, firewalls
 from azure_swarm.operate.stack import state
@@ -21,7 +21,7 @@ from tests.unit.sandbox.test_rights import take_right
 
 ADDRESS = home.CLIENT_ADDRESS
 OFFICE = "198.51.100.0/24"
-BOTH = (doors.GROUP, doors.REGISTRY)
+BOTH = (temporary_rules.GROUP, temporary_rules.REGISTRY)
 RULE = {
     "name": "operator-ssh",
     "priority": 100,
@@ -96,7 +96,9 @@ class World:
             async with self.stack.cloud.open_manager() as manager:
                 for entry in self.entries.values():
                     firewall = await firewalls.find(manager, entry["id"])
-                    await firewall.open(doors.Door(ADDRESS, "killed", until))
+                    await firewall.open(
+                        temporary_rules.TemporaryRule(ADDRESS, "killed", until)
+                    )
 
         operate.run(main())
 
@@ -115,7 +117,7 @@ def admit(world):
 
 def ask_as_program(resource_id):
     with socket.socket(socket.AF_UNIX) as connection:
-        connection.connect(os.environ[doors.SOCKET])
+        connection.connect(os.environ[temporary_rules.SOCKET])
         connection.sendall(f"{resource_id}\n".encode())
         return connection.makefile().read()
 
@@ -273,7 +275,7 @@ def test_azure_refuses_a_reserved_tag_name(world):
 def old_tag(world, monkeypatch):
     """A killed run of an earlier release has left its rule, with the old name of the tag."""
     with monkeypatch.context() as patch:
-        patch.setattr(doors, "_TAG_PREFIX", "azure-swarm-admit-")
+        patch.setattr(temporary_rules, "_TAG_PREFIX", "azure-swarm-admit-")
         patch.setattr(arm, "_RESERVED_TAG_PREFIXES", ())
         world.leave_door(-1)
 
@@ -287,7 +289,7 @@ def test_the_tag_of_an_earlier_release_is_removed_with_its_rule(world, old_tag):
 def test_a_refresh_drops_the_tag_of_an_earlier_release(world, old_tag):
     inputs = world.read("Registry")
 
-    doors.drop(doors.REGISTRY, inputs)
+    temporary_rules.drop(temporary_rules.REGISTRY, inputs)
 
     assert inputs == INPUTS["Registry"]
 
@@ -328,7 +330,7 @@ def test_no_request_disturbs_a_change_that_is_under_way(world, monkeypatch):
 
     monkeypatch.setattr(clouds._SandboxManager, "send", send_while_busy)
 
-    with admission.admit([world.stack], ADDRESS, doors.GROUP):
+    with admission.admit([world.stack], ADDRESS, temporary_rules.GROUP):
         assert world.sources == (OPEN[0], CLOSED[1])
 
 
@@ -336,7 +338,9 @@ def test_a_run_takes_the_next_priority_if_another_comes_first(world):
     async def open_after_another(firewall):
         if not firewall.list_doors():
             await asyncio.to_thread(world.leave_door, 60)
-        await firewall.open(doors.Door(ADDRESS, "second", datetime.datetime.max))
+        await firewall.open(
+            temporary_rules.TemporaryRule(ADDRESS, "second", datetime.datetime.max)
+        )
 
     async def main():
         async with world.stack.cloud.open_manager() as manager:

@@ -29,13 +29,13 @@ from azure_swarm.engine_api import (
     automation,
     constraints,
     homes,
-    judgement,
     platforms,
+    rollout_status,
 )
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import moves, quorum, successors
-from azure_swarm.providers.swarm.services import convergence, revival
+from azure_swarm.providers.swarm.services import convergence, restart_stopped
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import (
     GONE,
@@ -88,7 +88,7 @@ def find_presence(
         start = successors.read_time(str(task["Status"]["Timestamp"]))
         ages.append((host_time - start).total_seconds())
     return Presence(
-        serves=any(age >= judgement.get_monitor_seconds(service) for age in ages),
+        serves=any(age >= rollout_status.get_monitor_seconds(service) for age in ages),
         is_only=len(here) == len(running),
     )
 
@@ -202,14 +202,16 @@ async def _refuse_last_of_platform(
     nodes = await client.request("GET", "/nodes")
     others = [node for node in nodes if node["ID"] != node_id]
     tasks = await convergence.list_tasks(client, {"node": [node_id]})
-    running = {task["ServiceID"] for task in judgement.list_in(tasks, "running")}
+    running = {task["ServiceID"] for task in rollout_status.list_in(tasks, "running")}
 
     stranded = []
     for service in services:
         spec = service["Spec"]
-        if service["ID"] not in running or judgement.list_eligible(service, others):
+        if service["ID"] not in running or rollout_status.list_eligible(
+            service, others
+        ):
             continue
-        if judgement.list_eligible(platforms.lift(spec), others):
+        if rollout_status.list_eligible(platforms.lift(spec), others):
             wanted = platforms.describe(Service(spec).platforms)
             stranded.append(f"'{spec['Name']}' ({wanted})")
     if stranded:
@@ -244,7 +246,7 @@ async def _find_and_hold_staying(
         used = {
             task.get("NodeID") for task in tasks if task["ServiceID"] == service["ID"]
         }
-        eligible = set(judgement.list_eligible(spec, nodes))
+        eligible = set(rollout_status.list_eligible(spec, nodes))
         on_host = homes.list_data(spec, homes.Kind.HOST)
 
         if eligible <= {node_id}:
@@ -271,7 +273,7 @@ async def _move(
         tasks = await convergence.list_tasks(client, {"service": [service_id]})
         presence = find_presence(service, tasks, node_id, host_time)
         await client.change(f"/services/{service_id}", exclude)
-        baseline = judgement.make_baseline(tasks)
+        baseline = rollout_status.make_baseline(tasks)
         move = await moves.wait_until_moved(
             client,
             service_id,
@@ -339,7 +341,7 @@ async def await_drained(
         await await_end(client, node_id, None, f"the tasks of node '{host}'", seconds)
     except waiting.DeadlineReached:
         tasks = await convergence.list_tasks(client, {"node": [node_id]})
-        busy = {task["ServiceID"] for task in judgement.list_in(tasks, "running")}
+        busy = {task["ServiceID"] for task in rollout_status.list_in(tasks, "running")}
         services = await client.request("GET", "/services") or []
         jobs = {
             service["ID"]: service["Spec"]["Name"]
@@ -369,12 +371,12 @@ async def await_end(
 
     async def list_running() -> list[Any]:
         tasks = await convergence.list_tasks(client, {"node": [node_id]})
-        running = judgement.list_in(tasks, "running")
+        running = rollout_status.list_in(tasks, "running")
         if services is None:
             return running
         return [task for task in running if task["ServiceID"] in services]
 
-    grace = judgement.find_grace_seconds(await list_running()) + _MARGIN_SECONDS
+    grace = rollout_status.find_grace_seconds(await list_running()) + _MARGIN_SECONDS
     waiter = waiting.Waiter(f"{what} to end", max(seconds, grace))
     while left := await list_running():
         await waiter.pause(f"{len(left)} running tasks")
@@ -404,9 +406,11 @@ async def release(client: SwarmClient, node_id: str, seconds: float) -> None:
         return
 
     def was_stopped_here(service: ApiObject, task: ApiObject) -> bool:
-        return task.get("NodeID") == node_id and revival.is_blameless(service, task)
+        return task.get("NodeID") == node_id and restart_stopped.is_blameless(
+            service, task
+        )
 
-    for service in await revival.start_again(client, was_stopped_here):
+    for service in await restart_stopped.start_again(client, was_stopped_here):
         if service["ID"] not in held:
             await _await_complete(client, service["ID"], seconds)
     for service_id in held:
@@ -423,7 +427,10 @@ async def _await_complete(client: SwarmClient, service_id: str, seconds: float) 
     try:
         while True:
             service, tasks, nodes = await convergence.read_service(client, service_id)
-            if judgement.judge(service, tasks, nodes).verdict is judgement.Verdict.DONE:
+            if (
+                rollout_status.judge(service, tasks, nodes).verdict
+                is rollout_status.Verdict.DONE
+            ):
                 return True
             await waiter.pause()
     except waiting.DeadlineReached:

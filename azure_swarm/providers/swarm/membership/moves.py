@@ -5,11 +5,11 @@ import enum
 import math
 from collections.abc import Sequence
 
-from azure_swarm.engine_api import ApiObject, judgement
+from azure_swarm.engine_api import ApiObject, rollout_status
 from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.absence import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from azure_swarm.providers.swarm.transport.manager_errors import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 # Old and new tasks both need capacity during a move, so a shortage may be transient.
@@ -51,20 +51,20 @@ def judge_move(
     tasks: Sequence[ApiObject],
     nodes: Sequence[ApiObject],
     node_id: str,
-    baseline: judgement.Baseline,
+    baseline: rollout_status.Baseline,
 ) -> Progress:
     """Evaluate the progress of moving a service off a node, based on its current state."""
-    result = judgement.judge(service, tasks, nodes, baseline)
-    alive = judgement.list_alive(tasks, nodes)
+    result = rollout_status.judge(service, tasks, nodes, baseline)
+    alive = rollout_status.list_alive(tasks, nodes)
     left = [task for task in alive if task.get("NodeID") == node_id]
 
     move = None
-    if judgement.finds_no_node(alive):
-        homeless = next(task for task in alive if judgement.finds_no_node([task]))
+    if rollout_status.finds_no_node(alive):
+        homeless = next(task for task in alive if rollout_status.finds_no_node([task]))
         move = Move(Outcome.NOWHERE, str(homeless["Status"]["Err"]))
-    elif result.verdict is judgement.Verdict.FAILED:
+    elif result.verdict is rollout_status.Verdict.FAILED:
         move = Move(Outcome.FAILED, result.text)
-    elif result.verdict is judgement.Verdict.DONE and not left:
+    elif result.verdict is rollout_status.Verdict.DONE and not left:
         move = Move(Outcome.MOVED)
     return Progress(len(left), result.text, move)
 
@@ -73,7 +73,7 @@ async def wait_until_moved(
     client: SwarmClient,
     service_id: str,
     node_id: str,
-    baseline: judgement.Baseline,
+    baseline: rollout_status.Baseline,
     *,
     seconds: float,
 ) -> Move:
@@ -104,12 +104,12 @@ async def wait_until_moved(
             if not lacks_room or has_advanced:
                 had_room = now
             shortage_may_pass = lacks_room and now - had_room < _SHORTAGE_SECONDS
-            if shortage_may_pass and judgement.list_eligible(service, nodes):
+            if shortage_may_pass and rollout_status.list_eligible(service, nodes):
                 move = None
 
             if has_advanced:
                 fewest_left = progress.left
-                deadline = now + seconds + judgement.get_step_seconds(service)
+                deadline = now + seconds + rollout_status.get_step_seconds(service)
         if move is not None:
             return move
         if waiting.get_time() >= deadline:

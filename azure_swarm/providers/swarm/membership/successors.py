@@ -8,7 +8,7 @@ import dataclasses
 import datetime
 from collections.abc import Container, Sequence
 
-from azure_swarm.engine_api import ApiObject, Service, constraints, judgement
+from azure_swarm.engine_api import ApiObject, Service, constraints, rollout_status
 from azure_swarm.engine_api.nodes import read_hostname
 
 # The clocks of hosts may differ by minutes, but not by an hour.
@@ -88,9 +88,9 @@ def _list_successors(
     ]
     running = {
         str(task.get("NodeID")): str(task["Status"]["Timestamp"])
-        for task in judgement.list_in(wanted, "running")
+        for task in rollout_status.list_in(wanted, "running")
     }
-    eligible = judgement.list_eligible(service, staying)
+    eligible = rollout_status.list_eligible(service, staying)
 
     if Service(service).is_daemon:
         if leaving and leaving not in running:

@@ -11,8 +11,8 @@ from azure_swarm.boot import host_names
 from azure_swarm.engine_api.nodes import LocalState
 from azure_swarm.providers.swarm.membership import quorum
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.absence import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.hosts import EngineError
+from azure_swarm.providers.swarm.transport.manager_errors import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _WRONG_KEY = "invalid key provided"

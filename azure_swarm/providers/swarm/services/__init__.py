@@ -10,7 +10,7 @@ The service resource in `types/service.py` calls these modules. Start with `conv
 - `networks` migrates services to a replacement network.
 - `ranges` frees capacity for updating a service that has filled the hosts.
 - `restoration` restores the previous version after a failed update.
-- `revival` restarts services that their restart policy leaves stopped.
+- `restart_stopped` restarts services that their restart policy leaves stopped.
 - `schedules` warns about interference with the runs of a scheduled job.
 - `ports` transfers a published port from one service to another.
 """

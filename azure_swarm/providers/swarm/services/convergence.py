@@ -8,8 +8,14 @@ import json
 import math
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject, Service, automation, judgement, platforms
-from azure_swarm.engine_api.judgement import Verdict
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    automation,
+    platforms,
+    rollout_status,
+)
+from azure_swarm.engine_api.rollout_status import Verdict
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import explanations, failed_runs, ranges
 from azure_swarm.providers.swarm.transport import waiting
@@ -74,7 +80,7 @@ async def wait_until_complete(
     client: SwarmClient,
     name: str,
     service_id: str,
-    baseline: judgement.Baseline,
+    baseline: rollout_status.Baseline,
     *,
     seconds: float,
     limit: float = math.inf,
@@ -103,7 +109,7 @@ async def wait_until_complete(
         if on_tasks is not None:
             await on_tasks(tasks)
 
-        result = judgement.judge(service, tasks, nodes, baseline)
+        result = rollout_status.judge(service, tasks, nodes, baseline)
         failed = [task for task in tasks if task["ID"] in result.failed]
         waiter.last_seen = result.text
         if result.text != shown:
@@ -122,15 +128,15 @@ async def wait_until_complete(
         if course.is_overwritten:
             raise _Failure(
                 "failed: swarm has rolled it back, or somebody else has changed its "
-                f"tasks{judgement.quote_errors(tasks)}."
+                f"tasks{rollout_status.quote_errors(tasks)}."
             )
         if course.keeps_failing:
             loop = f"tasks have kept ending for {_LONGEST_FAILURE} s"
-            raise _Failure(f"failed: {loop}{judgement.quote_errors(failed)}.")
+            raise _Failure(f"failed: {loop}{rollout_status.quote_errors(failed)}.")
 
         # If the hosts are full, `room` lets the update finish. The managers do not autoscale a
         # service during an update.
-        is_updating = judgement.get_update_state(service) == "updating"
+        is_updating = rollout_status.get_update_state(service) == "updating"
         if not course.seconds_until_up:
             if course.is_paused and result.is_well:
                 # Any write to the service resumes a paused update.
@@ -139,8 +145,8 @@ async def wait_until_complete(
                 return True
 
         await room.make(service, tasks, nodes, course.seconds_still)
-        stopping = judgement.find_grace_seconds(tasks)
-        patience = seconds + max(judgement.get_step_seconds(service), stopping)
+        stopping = rollout_status.find_grace_seconds(tasks)
+        patience = seconds + max(rollout_status.get_step_seconds(service), stopping)
         if course.seconds_still > patience:
             raise _Failure(
                 f"did not converge. Nothing has advanced for {patience:.0f} s; "
@@ -169,7 +175,7 @@ async def _check_processor(
     nodes: Sequence[ApiObject],
 ) -> None:
     """Raise `_Failure` if the service's nodes share one platform that cannot execute its image."""
-    own = [node for node in nodes if judgement.suits(service, node)]
+    own = [node for node in nodes if rollout_status.suits(service, node)]
     present = {platforms.describe_nodes([node]) for node in own}
     if len(present) == 1 and await explanations.is_unexecutable(client, failed):
         raise _Failure(
@@ -201,14 +207,16 @@ class _Course:
         self.is_paused = False
         """Whether Swarm has paused the update and not yet resumed it."""
 
-    def note(self, service: ApiObject, result: judgement.Judgement) -> None:
+    def note(self, service: ApiObject, result: rollout_status.Judgement) -> None:
         """Update the tracked progress and failures with the result of the latest poll."""
         now = waiting.get_time()
         for task in result.running:
             self._started.setdefault(task, now)
         starts = sorted(self._started[task] for task in result.running)
-        starts = starts[: judgement.find_enough(service["Spec"])]
-        up_at = max(starts, default=-math.inf) + judgement.get_monitor_seconds(service)
+        starts = starts[: rollout_status.find_enough(service["Spec"])]
+        up_at = max(starts, default=-math.inf) + rollout_status.get_monitor_seconds(
+            service
+        )
         self.seconds_until_up = max(0.0, up_at - now)
 
         # A task in a restart loop counts as progress only the first time it runs.
@@ -225,14 +233,14 @@ class _Course:
             self._first_failure = min(self._first_failure, now)
 
         # A write during the update's delay only clears its state (swarmkit, updater.go).
-        state = judgement.get_update_state(service)
+        state = rollout_status.get_update_state(service)
         stays_paused = self.is_paused and not state and result.left > 0
         self.is_paused = state == "paused" or stays_paused
 
         # Scaling a service clears the update status that would reveal a rollback.
         if self._template is not None:
             first = {"Spec": self._template}
-            self.is_overwritten = not judgement.runs_wanted(service, first)
+            self.is_overwritten = not rollout_status.runs_wanted(service, first)
         elif automation.find_range(service["Spec"]):
             self._template = Service(service).template
 
@@ -254,7 +262,7 @@ async def find_failure(client: SwarmClient, service_id: str) -> str | None:
     Problems are a failure, a restart loop, an unschedulable task or an unfinished update.
     """
     service, tasks, nodes = await read_service(client, service_id)
-    result = judgement.judge(service, tasks, nodes)
+    result = rollout_status.judge(service, tasks, nodes)
     spec = service["Spec"]
     is_counted_by_others = automation.find_schedule(spec) or automation.find_range(spec)
     if is_counted_by_others and result.verdict is Verdict.DONE:
@@ -264,10 +272,10 @@ async def find_failure(client: SwarmClient, service_id: str) -> str | None:
     # On a new node with an unsupported platform, a global service's task never starts.
     wanted = Service(spec).platforms
     foreign = {node["ID"] for node in nodes if not platforms.supports(node, wanted)}
-    alive = judgement.list_alive(tasks, nodes)
+    alive = rollout_status.list_alive(tasks, nodes)
     expected = [task for task in alive if task.get("NodeID") not in foreign]
-    stuck = judgement.finds_no_node(expected)
-    updating = judgement.get_update_state(service) == "updating"
+    stuck = rollout_status.finds_no_node(expected)
+    updating = rollout_status.get_update_state(service) == "updating"
     if result.verdict is Verdict.FAILED or restarts or stuck or updating:
         return result.text
     return None
@@ -286,7 +294,7 @@ async def wait_until_gone(
         named = await client.poll(_list_named_tasks, name)
         tasks = [task for task in named if task["ServiceID"] == service_id]
         nodes = await client.read_shared("/nodes", _NODES_SECONDS)
-        left = judgement.list_alive(tasks, nodes)
+        left = rollout_status.list_alive(tasks, nodes)
         if not left:
             return
         await waiter.pause(f"{len(left)} tasks that have not ended")

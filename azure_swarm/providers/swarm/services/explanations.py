@@ -6,7 +6,7 @@ import re
 import shlex
 from collections.abc import Collection, Sequence
 
-from azure_swarm.engine_api import ApiObject, Task, judgement
+from azure_swarm.engine_api import ApiObject, Task, rollout_status
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
@@ -75,7 +75,7 @@ def hide_secrets(quote: str, secrets: Collection[str]) -> str:
 
 async def is_image_unknown(client: SwarmClient, tasks: Sequence[ApiObject]) -> bool:
     """Return whether the registry reported that the tasks' image does not exist."""
-    task = _find_latest([task for task in tasks if judgement.lacks_image(task)])
+    task = _find_latest([task for task in tasks if rollout_status.lacks_image(task)])
     if task is None:
         return False
     cause = task["Status"]["Err"] + await quote_pull_error(client, [task])
@@ -89,7 +89,7 @@ async def is_unexecutable(client: SwarmClient, tasks: Sequence[ApiObject]) -> bo
 
 def _find_last_exit(tasks: Sequence[ApiObject]) -> ApiObject | None:
     """Return the latest task that ended by itself after it had started."""
-    return _find_latest(judgement.list_in(tasks, "failed", "complete"))
+    return _find_latest(rollout_status.list_in(tasks, "failed", "complete"))
 
 
 def _find_latest(tasks: Sequence[ApiObject]) -> ApiObject | None:
@@ -102,8 +102,8 @@ async def quote_pull_error(client: SwarmClient, tasks: Sequence[ApiObject]) -> s
     Older Docker engines report "No such image" for a wrong digest, a rejected login and a full disk
     alike. The real cause appears only in the node's Docker daemon log.
     """
-    task = _find_latest([task for task in tasks if judgement.lacks_image(task)])
-    if task is None or not task["Status"]["Err"].startswith(judgement.NO_IMAGE):
+    task = _find_latest([task for task in tasks if rollout_status.lacks_image(task)])
+    if task is None or not task["Status"]["Err"].startswith(rollout_status.NO_IMAGE):
         return ""
 
     pattern = shlex.quote(f"pulling image failed.*task.id={task['ID']}")

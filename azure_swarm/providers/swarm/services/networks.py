@@ -10,7 +10,7 @@ import functools
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, Service, judgement, names
+from azure_swarm.engine_api import ApiObject, Service, names, rollout_status
 from azure_swarm.providers.swarm.services import convergence, ports
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
@@ -90,7 +90,7 @@ async def _detach(
 
     name = service["Spec"]["Name"]
     tasks = await convergence.list_tasks(client, {"service": [service["ID"]]})
-    baseline = judgement.make_baseline(tasks)
+    baseline = rollout_status.make_baseline(tasks)
     await client.change(f"/services/{service['ID']}", leave)
     await convergence.wait_until_complete(
         client,

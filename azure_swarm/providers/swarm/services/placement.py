@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from azure_swarm.engine_api import ApiObject, Service, judgement, platforms
+from azure_swarm.engine_api import ApiObject, Service, platforms, rollout_status
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -60,7 +60,7 @@ def _describe_misfits(
     nodes: Sequence[ApiObject],
 ) -> str:
     """Describe the platforms of a service's eligible nodes, or return "" if any is in `wanted`."""
-    own = [node for node in nodes if judgement.meets_constraints(spec, node)]
+    own = [node for node in nodes if rollout_status.meets_constraints(spec, node)]
     if any(platforms.supports(node, wanted) for node in own):
         return ""
     return platforms.describe_nodes(own)

@@ -16,8 +16,8 @@ from azure_swarm.engine_api import (
     Service,
     Task,
     constraints,
-    judgement,
     names,
+    rollout_status,
 )
 from azure_swarm.engine_api.views import Port, get_port
 from azure_swarm.providers import kit
@@ -36,7 +36,7 @@ class Move:
 
     port: Port
     holder: ApiObject
-    of_nodes: bool
+    both_in_host_mode: bool
     """Whether both services publish the port in host mode, for one task per node."""
     begun: bool = False
     """Whether the new service already holds the port on nodes that an interrupted run freed."""
@@ -46,7 +46,7 @@ class Move:
         _, number = self.port
         holder = self.holder["Spec"]["Name"]
         move = f"Port {number} moves from service '{holder}' to '{name}'"
-        if self.of_nodes:
+        if self.both_in_host_mode:
             return f"{move}, one node after the other."
         return f"{move}, and does not answer for some seconds."
 
@@ -87,17 +87,17 @@ def find_moves(
             keys = own.labels.keys() & {names.STACK_LABEL, names.PROGRAM_LABEL}
             is_ours = any(own.labels[key] == others.get(key) for key in keys)
 
-            of_nodes = published[port] and held[port]
+            both_in_host_mode = published[port] and held[port]
             begun = port not in gained
             # Resume a transfer only for a global service, which needs the port on every node.
-            if begun and not (of_nodes and is_entry(own)):
+            if begun and not (both_in_host_mode and is_entry(own)):
                 continue
-            if of_nodes:
+            if both_in_host_mode:
                 # Two services can have the same port on different nodes.
                 if not is_ours:
                     continue
-                own_nodes = judgement.list_eligible(spec, nodes)
-                holder_nodes = judgement.list_eligible(holder, nodes)
+                own_nodes = rollout_status.list_eligible(spec, nodes)
+                holder_nodes = rollout_status.list_eligible(holder, nodes)
                 if set(own_nodes).isdisjoint(holder_nodes):
                     continue
             elif not is_ours:
@@ -106,7 +106,7 @@ def find_moves(
                     f"which service '{holder_name}' of another program has; "
                     "remove that service or choose another port."
                 )
-            moves.append(Move(port, holder, of_nodes, begun))
+            moves.append(Move(port, holder, both_in_host_mode, begun))
     return moves
 
 
@@ -123,7 +123,7 @@ async def release(client: SwarmClient, moves: Iterable[Move]) -> None:
     Host-mode ports are skipped, because `free_node` transfers them one node at a time.
     """
     for move in moves:
-        if not move.of_nodes:
+        if not move.both_in_host_mode:
             path = f"/services/{move.holder['ID']}"
             alter = functools.partial(_drop_port, port=move.port)
             await ignore_missing(client.change(path, alter))
@@ -143,14 +143,14 @@ async def free_node(
 
     The transfer thus follows the new service's rolling update, while the other nodes keep serving.
     """
-    pending = judgement.list_in(tasks, "pending")
+    pending = rollout_status.list_in(tasks, "pending")
     waiting = [task for task in pending if _TAKEN in Task(task).error]
     if not waiting:
         return
 
     ports_by_holder: dict[str, set[Port]] = {}
     for move in moves:
-        if move.of_nodes:
+        if move.both_in_host_mode:
             ports_by_holder.setdefault(move.holder["ID"], set()).add(move.port)
     for holder_id, ports in ports_by_holder.items():
         node_id = waiting[0].get("NodeID")
@@ -171,7 +171,7 @@ async def _bar_holder(
     if ports.isdisjoint(Service(holder["Spec"]).published):
         # The holder's own update releases the ports.
         return
-    running = judgement.list_in(tasks, "running")
+    running = rollout_status.list_in(tasks, "running")
     # A task that is stopping frees its port soon.
     if running and all(task["DesiredState"] == "running" for task in running):
         node_id = node_id or running[0]["NodeID"]

@@ -7,7 +7,7 @@ However, the capacity that an old task frees goes to tasks that were already pen
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, automation, judgement
+from azure_swarm.engine_api import ApiObject, automation, rollout_status
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _MARGIN_SECONDS = 15
@@ -43,12 +43,12 @@ class Room:
         replicas = automation.find_replicas(service["Spec"])
         if allowed is None or replicas is None:
             return
-        if seconds_still < judgement.get_step_seconds(service) + _MARGIN_SECONDS:
+        if seconds_still < rollout_status.get_step_seconds(service) + _MARGIN_SECONDS:
             return
-        alive = judgement.list_alive(tasks, nodes)
-        running = judgement.list_in(alive, "running")
-        is_updating = judgement.get_update_state(service) == "updating"
-        if not is_updating or not judgement.finds_no_node(alive):
+        alive = rollout_status.list_alive(tasks, nodes)
+        running = rollout_status.list_in(alive, "running")
+        is_updating = rollout_status.get_update_state(service) == "updating"
+        if not is_updating or not rollout_status.finds_no_node(alive):
             return
 
         # Choose the count only once: if the new tasks fit nowhere, the old tasks must keep serving.
@@ -67,7 +67,7 @@ class Room:
             return
         service = await self._client.request("GET", self._path)
         # A write would make Swarm resume a failed update.
-        if judgement.get_update_state(service) in ("", "updating", "completed"):
+        if rollout_status.get_update_state(service) in ("", "updating", "completed"):
             await self._scale(self._lowered, self._before)
 
     async def _scale(self, old: int, new: int) -> None:

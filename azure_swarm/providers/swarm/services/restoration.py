@@ -19,8 +19,8 @@ from azure_swarm.engine_api import (
     databases,
     disk,
     homes,
-    judgement,
     names,
+    rollout_status,
 )
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import convergence
@@ -46,19 +46,21 @@ async def read_previous(
 ) -> Previous:
     """Choose the version to restore. `recorded` is the last spec that Pulumi completed."""
     service, tasks, nodes = await convergence.read_service(client, service_id)
-    result = judgement.judge({**service, "UpdateStatus": None}, tasks, nodes)
+    result = rollout_status.judge({**service, "UpdateStatus": None}, tasks, nodes)
     spec = service["Spec"]
-    if _is_unfinished(service) or result.verdict is not judgement.Verdict.DONE:
+    if _is_unfinished(service) or result.verdict is not rollout_status.Verdict.DONE:
         if earlier := _find_earlier_spec(service, tasks, recorded):
             spec = earlier
         elif result.failed and not result.running:
             return Previous()
-    is_one_off = judgement.runs_once(service, tasks) or _may_be_one_off(spec, tasks)
+    is_one_off = rollout_status.runs_once(service, tasks) or _may_be_one_off(
+        spec, tasks
+    )
     return Previous(spec, is_one_off)
 
 
 def _is_unfinished(service: ApiObject) -> bool:
-    return judgement.get_update_state(service) in ("updating", "paused")
+    return rollout_status.get_update_state(service) in ("updating", "paused")
 
 
 def _find_earlier_spec(
@@ -73,12 +75,18 @@ def _find_earlier_spec(
         # itself a restoration, the spec that it replaced is the broken one.
         if replaced is None or not _is_unfinished(service):
             return None
-        own = [task for task in tasks if judgement.runs_wanted(replaced, task)]
-        has_failed = judgement.list_in(own, "complete", *judgement.FAILED_STATES)
-        return replaced if judgement.list_in(own, "running") or not has_failed else None
+        own = [task for task in tasks if rollout_status.runs_wanted(replaced, task)]
+        has_failed = rollout_status.list_in(
+            own, "complete", *rollout_status.FAILED_STATES
+        )
+        return (
+            replaced
+            if rollout_status.list_in(own, "running") or not has_failed
+            else None
+        )
 
     # Swarm compares templates literally, and only its own copies have resolved digests.
-    running = [Task(task).spec for task in judgement.list_in(tasks, "running")]
+    running = [Task(task).spec for task in rollout_status.list_in(tasks, "running")]
     copies = [spec for spec in (*running, replaced) if has_same_tasks(recorded, spec)]
     template = Service(copies[0] if copies else recorded).template
     spec = {**recorded, "Name": Service(service).name, "TaskTemplate": template}
@@ -98,8 +106,8 @@ def _may_be_one_off(spec: ApiObject, tasks: Sequence[ApiObject]) -> bool:
     service = Service(spec)
     if not service.may_end or service.published:
         return False
-    running = judgement.list_in(tasks, "running")
-    is_running = any(judgement.runs_wanted(spec, task) for task in running)
+    running = rollout_status.list_in(tasks, "running")
+    is_running = any(rollout_status.runs_wanted(spec, task) for task in running)
     return service.restart_condition == "none" or not is_running
 
 
@@ -168,7 +176,7 @@ async def _wait_for_swarm_rollback(
     waiter = waiting.Waiter("swarm's rollback", seconds)
     service, _, _ = await convergence.read_service(client, service_id)
     with contextlib.suppress(waiting.DeadlineReached):
-        while judgement.get_update_state(service) == "rollback_started":
+        while rollout_status.get_update_state(service) == "rollback_started":
             await waiter.pause()
             service, _, _ = await convergence.poll_service(client, service_id)
     return service
@@ -183,9 +191,9 @@ async def _wait_for_update_to_start(client: SwarmClient, service_id: str) -> Non
 
     async def probe(_waiter: waiting.Waiter) -> bool | None:
         service, tasks, nodes = await convergence.poll_service(client, service_id)
-        alive = judgement.list_alive(tasks, nodes)
+        alive = rollout_status.list_alive(tasks, nodes)
         is_settled = all(Task(task).keeps_running for task in alive)
-        return True if is_settled or judgement.get_update_state(service) else None
+        return True if is_settled or rollout_status.get_update_state(service) else None
 
     with contextlib.suppress(waiting.DeadlineReached):
         await waiting.wait_for("the update to start", probe, seconds=_START_SECONDS)
@@ -236,7 +244,7 @@ async def _write(
     inputs: kit.Plain,
     service_id: str,
     spec: ApiObject,
-) -> judgement.Baseline:
+) -> rollout_status.Baseline:
     """Write a spec literally, so that its running tasks stay. Return the prior tasks."""
     # The new credentials are preferred, since this update may have rotated the password.
     old_registry = names.get_registry(Service(spec).image)
@@ -250,13 +258,13 @@ async def _write(
     tasks = await convergence.list_tasks(client, {"service": [service_id]})
     path = f"/services/{service_id}"
     await client.change(path, overwrite, registry_auth=source.get("registryAuth"))
-    return judgement.make_baseline(tasks)
+    return rollout_status.make_baseline(tasks)
 
 
 async def _describe_running(client: SwarmClient, service_id: str) -> str:
     """Return the number of running tasks for each image, such as "2 tasks of web:1"."""
     _, tasks, nodes = await convergence.read_service(client, service_id)
-    running = judgement.list_in(judgement.list_alive(tasks, nodes), "running")
+    running = rollout_status.list_in(rollout_status.list_alive(tasks, nodes), "running")
     images = [Service(Task(task).spec).image for task in running]
     parts = []
     for image in sorted(set(images)):

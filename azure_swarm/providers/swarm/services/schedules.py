@@ -2,7 +2,7 @@
 
 import math
 
-from azure_swarm.engine_api import automation, judgement
+from azure_swarm.engine_api import automation, rollout_status
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services import convergence
@@ -39,7 +39,7 @@ async def warn_of_run(
     if not automation.awaits_schedule(inputs["spec"]):
         return
     _, tasks, nodes = await convergence.read_service(client, service_id)
-    if judgement.list_alive(tasks, nodes):
+    if rollout_status.list_alive(tasks, nodes):
         context.warn(
             f"Job '{inputs['name']}' is running, and a change ends this run; "
             "the next one starts by its schedule."

@@ -153,7 +153,7 @@ class Repository:
         try:
             answer = self._send("POST", path)
         except RegistryError as error:
-            if not other or error.is_passing:
+            if not other or error.is_transient:
                 raise
             # The credentials may not have permission to read the other repository.
             return self.begin_upload(digest)

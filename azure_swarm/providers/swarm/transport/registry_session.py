@@ -47,7 +47,7 @@ class RegistryError(kit.ResourceError):
         self.seconds = seconds
 
     @property
-    def is_passing(self) -> bool:
+    def is_transient(self) -> bool:
         """Whether the error is transient, so that a retry may succeed."""
         return self.status in (0, 408, 429) or self.status >= 500
 
@@ -60,7 +60,7 @@ class Untrusted(RegistryError):
     """This machine does not trust the registry's certificate; it may have expired."""
 
     @property
-    def is_passing(self) -> bool:
+    def is_transient(self) -> bool:
         """Always False: a certificate error is not transient, so a quick retry cannot succeed."""
         return False
 
@@ -69,7 +69,7 @@ class PullLimit(RegistryError):
     """The registry's pull rate limit is reached for these credentials or this IP address."""
 
     @property
-    def is_passing(self) -> bool:
+    def is_transient(self) -> bool:
         """Always False: a pull rate limit lasts for hours, so the error is not transient."""
         return False
 
@@ -285,7 +285,7 @@ def repeat(action: Callable[[], _T]) -> _T:
         try:
             return action()
         except RegistryError as error:
-            if not error.is_passing:
+            if not error.is_transient:
                 raise
             time.sleep(min(error.seconds or wait, _LONGEST_WAIT))
     return action()

@@ -12,20 +12,20 @@ from azure_swarm.engine_api.nodes import EngineInfo, LocalState, Node
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.options import DEFAULTS, Options
 from azure_swarm.providers.swarm.transport import rounds, waiting
-from azure_swarm.providers.swarm.transport.absence import (
-    UNREACHABLE,
-    NoManager,
-    QuorumLost,
-    SwarmLocked,
-    make_no_manager,
-    make_quorum_lost,
-)
 from azure_swarm.providers.swarm.transport.hosts import (
     GONE,
     Engine,
     EngineError,
     Hosts,
     HostUnreachable,
+)
+from azure_swarm.providers.swarm.transport.manager_errors import (
+    UNREACHABLE,
+    NoManager,
+    QuorumLost,
+    SwarmLocked,
+    make_no_manager,
+    make_quorum_lost,
 )
 
 _CONFLICT = "update out of sequence"

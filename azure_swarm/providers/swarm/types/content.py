@@ -12,7 +12,7 @@ import binascii
 import hashlib
 from typing import Any
 
-from azure_swarm.engine_api import Service, Task, judgement, names
+from azure_swarm.engine_api import Service, Task, names, rollout_status
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
@@ -345,7 +345,7 @@ class Secret(_Content):
 
         # The host and container id of each running task that uses the secret.
         users = []
-        for task in judgement.list_in(tasks, "running"):
+        for task in rollout_status.list_in(tasks, "running"):
             secrets = Service(Task(task).spec).secrets
             uses_it = any(secret["SecretID"] == secret_id for secret in secrets)
             if uses_it and hosts.get(task["NodeID"]):

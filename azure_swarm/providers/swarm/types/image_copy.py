@@ -174,7 +174,7 @@ class ImageCopy(kit.ResourceType):
             if not await asyncio.to_thread(copies.find_digest, state["digest"]):
                 return None
         except image_registry.RegistryError as error:
-            if not error.is_passing:
+            if not error.is_transient:
                 raise
             context.warn(str(error))
         inputs = self.pick_inputs(state)

@@ -8,12 +8,12 @@ import urllib.parse
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from typing import Any
 
-from azure_swarm.engine_api import judgement, names
+from azure_swarm.engine_api import names, rollout_status
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.absence import NoManager
 from azure_swarm.providers.swarm.transport.hosts import EngineError
+from azure_swarm.providers.swarm.transport.manager_errors import NoManager
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
@@ -158,7 +158,10 @@ async def _list_needed_specs(client: SwarmClient) -> list[Plain]:
     for service in services:
         specs.append(service["Spec"])
         own = [task for task in tasks if task["ServiceID"] == service["ID"]]
-        if judgement.judge(service, own, nodes).verdict is not judgement.Verdict.DONE:
+        if (
+            rollout_status.judge(service, own, nodes).verdict
+            is not rollout_status.Verdict.DONE
+        ):
             specs.append(service.get("PreviousSpec"))
     return specs
 

@@ -12,9 +12,9 @@ from azure_swarm.engine_api import (
     automation,
     comparison,
     constraints,
-    judgement,
     names,
     platforms,
+    rollout_status,
     views,
 )
 from azure_swarm.providers import kit
@@ -27,8 +27,8 @@ from azure_swarm.providers.swarm.services import (
     networks,
     placement,
     ports,
+    restart_stopped,
     restoration,
-    revival,
     schedules,
 )
 from azure_swarm.providers.swarm.transport.swarm_client import (
@@ -232,7 +232,7 @@ class Service(kit.ResourceType):
                 changed[_REPLICAS] = kit.Change(kit.ChangeKind.UPDATE)
             if await service_data.find_drift(client, context, resource_id, spec, live):
                 changed[_PLACEMENT] = kit.Change(kit.ChangeKind.UPDATE)
-            if await revival.was_down(client, resource_id):
+            if await restart_stopped.was_down(client, resource_id):
                 changed[_FORCED] = kit.Change(kit.ChangeKind.UPDATE)
             return changed | ports.find_losses(spec, live, nodes)
 
@@ -343,8 +343,8 @@ class Service(kit.ResourceType):
             _warn_of_kept_volumes(context, inputs, live)
             await schedules.warn_of_cronjob(client, context, inputs)
             await schedules.warn_of_run(client, context, inputs, service_id)
-            if await revival.was_down(client, service_id):
-                context.warn(revival.describe(inputs["name"]))
+            if await restart_stopped.was_down(client, service_id):
+                context.warn(restart_stopped.describe(inputs["name"]))
             if live and (bound := _find_bound(spec, live)) is not None:
                 context.warn(
                     f"Service '{inputs['name']}' has {automation.find_replicas(live)} "
@@ -358,7 +358,7 @@ class Service(kit.ResourceType):
                         f"Service '{inputs['name']}' runs again on every host, since "
                         "new hosts need its new registry account."
                     )
-                elif judgement.has_moved_tasks(service, tasks):
+                elif rollout_status.has_moved_tasks(service, tasks):
                     context.warn(
                         f"Service '{inputs['name']}' gets another registry account, "
                         "so its tasks that have moved from a drained node restart."
@@ -578,7 +578,7 @@ class Service(kit.ResourceType):
         service_id = service["ID"]
 
         # `Spec` is set only if the service already existed, and it may need an update.
-        baseline = judgement.Baseline()
+        baseline = rollout_status.Baseline()
         if "Spec" in service:
             baseline = await _update(
                 client,
@@ -723,7 +723,7 @@ class Service(kit.ResourceType):
         """
         client = self._client.get()
         seconds = state.get("timeoutSeconds", _CONVERGE_SECONDS)
-        seconds += judgement.get_step_seconds(state["spec"])
+        seconds += rollout_status.get_step_seconds(state["spec"])
         with objects.gone_with_swarm(client):
             await ignore_missing(client.request("DELETE", f"/services/{resource_id}"))
             context.progress("waiting for its tasks to end")
@@ -766,10 +766,11 @@ async def _may_start_tasks(client: SwarmClient, service: Plain | None) -> bool:
         return True
     live, tasks, nodes = await convergence.read_service(client, service["ID"])
     return (
-        not judgement.list_in(tasks, "running")
-        or judgement.judge(live, tasks, nodes).verdict is not judgement.Verdict.DONE
-        or judgement.has_moved_tasks(live, tasks)
-        or revival.can_start(live, tasks, nodes)
+        not rollout_status.list_in(tasks, "running")
+        or rollout_status.judge(live, tasks, nodes).verdict
+        is not rollout_status.Verdict.DONE
+        or rollout_status.has_moved_tasks(live, tasks)
+        or restart_stopped.can_start(live, tasks, nodes)
     )
 
 
@@ -787,20 +788,20 @@ async def _update(
     inputs: Plain,
     spec: Plain,
     replaced_networks: Mapping[str, str | None],
-) -> judgement.Baseline:
+) -> rollout_status.Baseline:
     """Update a live service's spec, and return a record of its tasks before the update.
 
     The update is skipped if nothing would change, because any update makes a job run again.
     """
     live, tasks, nodes = await convergence.read_service(client, service_id)
-    baseline = judgement.make_baseline(tasks)
+    baseline = rollout_status.make_baseline(tasks)
     wanted = {**constraints.pin_copy(spec, ""), "Name": inputs["name"]}
     host = constraints.find_pin(spec)
     auth = inputs.get("registryAuth")
 
     # A one-off job would run again if it left a network or received new registry
     # credentials.
-    runs_once = judgement.runs_once(live, tasks)
+    runs_once = rollout_status.runs_once(live, tasks)
     if not runs_once:
         wanted = networks.keep_networks(wanted, live["Spec"], replaced_networks)
     # A scheduled job is written with a task count of 0, and needs the credentials for later
@@ -808,12 +809,15 @@ async def _update(
     sends_account = auth and (automation.awaits_schedule(spec) or not runs_once)
 
     differences = changes.list_changes(wanted, live["Spec"])
-    failed = judgement.judge(live, tasks, nodes).verdict is judgement.Verdict.FAILED
-    paused = judgement.get_update_state(live) == "paused"
+    failed = (
+        rollout_status.judge(live, tasks, nodes).verdict
+        is rollout_status.Verdict.FAILED
+    )
+    paused = rollout_status.get_update_state(live) == "paused"
     repins = host != constraints.find_pin(live["Spec"]) and not runs_once
-    is_down = revival.can_start(live, tasks, nodes)
+    is_down = restart_stopped.can_start(live, tasks, nodes)
     if not (differences or failed or paused or sends_account or repins or is_down):
-        return judgement.Baseline(running=baseline.running)
+        return rollout_status.Baseline(running=baseline.running)
 
     def overwrite(present: dict[str, Any]) -> None:
         changes.overwrite(present, wanted)
@@ -846,7 +850,7 @@ def _has_new_account(state: Plain, inputs: Plain) -> bool:
 def _runs_once_on_new_hosts(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
     """True for a global one-off job, which will pull its image on each host that joins."""
     is_global = views.Service(service).is_on_every_node
-    return is_global and judgement.runs_once(service, tasks)
+    return is_global and rollout_status.runs_once(service, tasks)
 
 
 def _find_bound(wanted: Plain, live: Plain) -> int | None:

@@ -14,7 +14,7 @@ from azure_swarm.providers.swarm.membership import (
     quorum,
     unlocking,
 )
-from azure_swarm.providers.swarm.transport.absence import NoManager
+from azure_swarm.providers.swarm.transport.manager_errors import NoManager
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,

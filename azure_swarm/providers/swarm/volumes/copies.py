@@ -18,7 +18,7 @@ from azure_swarm.engine_api import (
     constraints,
     disk,
     homes,
-    judgement,
+    rollout_status,
 )
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
@@ -84,12 +84,12 @@ class Facts:
     def list_running(self, service: ApiObject) -> list[str]:
         """List the hosts where a service's tasks run, or are about to."""
         own = self._tasks_by_service[service["ID"]]
-        return self._list_hosts(judgement.list_alive(own, self.nodes))
+        return self._list_hosts(rollout_status.list_alive(own, self.nodes))
 
     def is_finished(self, service: ApiObject) -> bool:
         """True if a service is a one-off job that has ended."""
         own = self._tasks_by_service[service["ID"]]
-        return judgement.runs_once(service, own) and not self.list_running(service)
+        return rollout_status.runs_once(service, own) and not self.list_running(service)
 
     def list_used(self, service: ApiObject) -> list[str]:
         """List the hosts where a service runs, or else where it ran last."""
@@ -109,7 +109,9 @@ class Facts:
         has not reached them may be rolled back.
         """
         found = homes.list_off_disk(service["Spec"])
-        for task in judgement.list_in(self._tasks_by_service[service["ID"]], "running"):
+        for task in rollout_status.list_in(
+            self._tasks_by_service[service["ID"]], "running"
+        ):
             found += homes.list_off_disk(Task(task).spec)
         return list(dict.fromkeys(home.data for home in found))
 
@@ -164,7 +166,7 @@ def list_suitable(spec: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
     """
     resumed = copy.deepcopy(dict(spec))
     disk.resume(resumed)
-    suitable = [node for node in nodes if judgement.suits(resumed, node)]
+    suitable = [node for node in nodes if rollout_status.suits(resumed, node)]
     return list(dict.fromkeys(map(read_hostname, suitable)))
 
 

@@ -15,8 +15,8 @@ from azure_swarm.engine_api import (
     constraints,
     disk,
     homes,
-    judgement,
     names,
+    rollout_status,
 )
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import changes, convergence
@@ -37,7 +37,9 @@ async def list_unfinished(
     unfinished = []
     for service in services:
         live, tasks, nodes = await convergence.read_service(client, service["ID"])
-        if judgement.list_alive(tasks, nodes) or not judgement.runs_once(live, tasks):
+        if rollout_status.list_alive(tasks, nodes) or not rollout_status.runs_once(
+            live, tasks
+        ):
             unfinished.append(live)
     return unfinished
 
@@ -178,7 +180,7 @@ async def _wait_for_job(
     try:
         while True:
             live, tasks, nodes = await convergence.read_service(client, job["ID"])
-            result = judgement.judge(live, tasks, nodes)
+            result = rollout_status.judge(live, tasks, nodes)
             is_between_attempts = result.failures and not result.running
             if is_between_attempts or not _list_placed(tasks, nodes):
                 return
@@ -200,7 +202,9 @@ def _list_placed(
     nodes: Sequence[ApiObject],
 ) -> list[ApiObject]:
     """List the tasks that run on a node, or are about to."""
-    return [task for task in judgement.list_alive(tasks, nodes) if task.get("NodeID")]
+    return [
+        task for task in rollout_status.list_alive(tasks, nodes) if task.get("NodeID")
+    ]
 
 
 async def start(
@@ -257,11 +261,11 @@ def _resume(spec: dict[str, Any]) -> None:
 async def is_back(client: SwarmClient, service: ApiObject) -> bool:
     """True if a service is running, or is not expected to be running now."""
     live, tasks, nodes = await convergence.read_service(client, service["ID"])
-    if Service(live).replicas == 0 or judgement.runs_once(live, tasks):
+    if Service(live).replicas == 0 or rollout_status.runs_once(live, tasks):
         return True
     # No node can run the service until this `up` deploys its new constraints, or its image
     # for another architecture.
-    if not any(judgement.suits(live, node) for node in nodes):
+    if not any(rollout_status.suits(live, node) for node in nodes):
         return True
     return any(Task(task).keeps_running for task in tasks)
 

@@ -16,9 +16,9 @@ from azure_swarm.engine_api import (
     constraints,
     disk,
     homes,
-    judgement,
     mounts,
     names,
+    rollout_status,
 )
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
@@ -329,7 +329,7 @@ async def _find_new_pin(
     """
     service, tasks, nodes = await convergence.read_service(client, service_id)
     # A finished one-off job would run again after any update.
-    if judgement.runs_once(service, tasks):
+    if rollout_status.runs_once(service, tasks):
         return None
     facts = copies.Facts([service], tasks, nodes)
     host = _choose_host(client, facts, service, spec)

@@ -4,7 +4,7 @@ import pytest
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import quorum
-from azure_swarm.providers.swarm.transport.absence import QuorumLost
+from azure_swarm.providers.swarm.transport.manager_errors import QuorumLost
 from tests.doubles import swarm_provider
 
 _UPDATE = {"addressBook": kit.Change(kit.ChangeKind.UPDATE)}

@@ -6,13 +6,13 @@ from typing import Any
 
 import pytest
 
-from azure_swarm.engine_api import judgement
+from azure_swarm.engine_api import rollout_status
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import evacuation, moves
 from azure_swarm.providers.swarm.membership.moves import Move, Outcome
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.absence import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
+from azure_swarm.providers.swarm.transport.manager_errors import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import memory_tasks, swarm_provider, virtual_time
 
@@ -160,7 +160,7 @@ def test_tasks_wait_for_room_that_is_soon_free():
         for name, item in provider.swarm.nodes.items()
         if item["Description"]["Hostname"] == "worker-1"
     )
-    provider.swarm.objects.faults = memory_tasks.PassingFault("full", 20, other)
+    provider.swarm.objects.faults = memory_tasks.TransientFault("full", 20, other)
 
     provider.delete(node)
 
@@ -323,7 +323,7 @@ _ALONE = "0 of 1 tasks run the wanted spec, 1 outdated"
     ],
 )
 def test_a_move_is_judged(service, tasks, move):
-    start = judgement.make_baseline([_GOOD])
+    start = rollout_status.make_baseline([_GOOD])
 
     assert (
         moves.judge_move(
@@ -334,7 +334,7 @@ def test_a_move_is_judged(service, tasks, move):
 
 
 def test_failures_before_the_move_do_not_count():
-    start = judgement.make_baseline([_GOOD, *_FAILURES])
+    start = rollout_status.make_baseline([_GOOD, *_FAILURES])
 
     assert (
         moves.judge_move(
@@ -412,7 +412,7 @@ class _Slow(SwarmClient):
 
 def _wait(tasks, every, error=None, until=0, **spec):
     async def main():
-        start = judgement.make_baseline(
+        start = rollout_status.make_baseline(
             [_task(f"t{n}", "leaving") for n in range(tasks)]
         )
         client = _Slow(tasks, every, error, until, spec)

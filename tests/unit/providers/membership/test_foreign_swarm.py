@@ -7,7 +7,7 @@ import dataclasses
 import pytest
 
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.transport.absence import NoManager
+from azure_swarm.providers.swarm.transport.manager_errors import NoManager
 from tests.doubles import swarm_provider, virtual_time
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from azure_swarm.engine_api import judgement
+from azure_swarm.engine_api import rollout_status
 from azure_swarm.providers.swarm.services import explanations
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import swarm_provider, virtual_time
@@ -60,7 +60,7 @@ def test_a_newer_engine_gives_the_task_the_cause_itself(error, is_unknown):
     task = _make_task(node_id, error)
     client = SwarmClient(provider.machines, provider.managers)
 
-    assert judgement.lacks_image(task)
+    assert rollout_status.lacks_image(task)
     assert virtual_time.run(explanations.is_image_unknown(client, [task])) == is_unknown
     assert _quote(provider, task) == ""
 

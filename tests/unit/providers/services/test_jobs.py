@@ -2,8 +2,8 @@
 
 import pytest
 
-from azure_swarm.engine_api import judgement
-from azure_swarm.engine_api.judgement import Verdict
+from azure_swarm.engine_api import rollout_status
+from azure_swarm.engine_api.rollout_status import Verdict
 from tests.doubles.api_objects import make_node, make_service, make_task
 
 
@@ -163,6 +163,6 @@ from tests.doubles.api_objects import make_node, make_service, make_task
     ],
 )
 def test_a_job_is_judged(service, tasks, nodes, verdict, text):
-    result = judgement.judge(service, tasks, nodes)
+    result = rollout_status.judge(service, tasks, nodes)
 
     assert (result.verdict, result.text) == (verdict, text)

@@ -39,7 +39,7 @@ def _list_images(provider, state="running"):
 
 
 def _fail_nodes(provider, fault, seconds):
-    faults = memory_tasks.PassingFault(fault, seconds, *provider.swarm.nodes)
+    faults = memory_tasks.TransientFault(fault, seconds, *provider.swarm.nodes)
     provider.swarm.objects.faults = faults
 
 

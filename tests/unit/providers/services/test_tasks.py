@@ -2,7 +2,7 @@
 
 import pytest
 
-from azure_swarm.engine_api import judgement
+from azure_swarm.engine_api import rollout_status
 from tests.doubles.api_objects import make_node
 
 _MINUTE = 60 * 10**9
@@ -42,7 +42,7 @@ def _task(state="running", error="", node_id="n1"):
 def test_a_task_comes_from_the_wanted_template(wanted, has, same):
     service = {"Spec": {"TaskTemplate": wanted}}
 
-    assert judgement.runs_wanted(service, {"Spec": has}) is same
+    assert rollout_status.runs_wanted(service, {"Spec": has}) is same
 
 
 @pytest.mark.parametrize(
@@ -54,20 +54,20 @@ def test_a_task_comes_from_the_wanted_template(wanted, has, same):
     ],
 )
 def test_a_task_without_a_node_is_found(task, waits):
-    assert judgement.finds_no_node([_task(), task]) is waits
+    assert rollout_status.finds_no_node([_task(), task]) is waits
 
 
 @pytest.mark.parametrize(
     "state", ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"]
 )
 def test_ended_tasks_are_not_alive(state):
-    assert judgement.list_alive([_task(state)], [make_node()]) == []
+    assert rollout_status.list_alive([_task(state)], [make_node()]) == []
 
 
 def test_a_task_that_waits_for_a_node_is_alive():
     waiting = _task("pending", node_id="")
 
-    assert judgement.list_alive([waiting], []) == [waiting]
+    assert rollout_status.list_alive([waiting], []) == [waiting]
 
 
 def _template(grace=None):
@@ -76,7 +76,7 @@ def _template(grace=None):
 
 def test_the_longest_grace_period_counts():
     assert (
-        judgement.find_grace_seconds(
+        rollout_status.find_grace_seconds(
             [{"Spec": _template(_MINUTE)}, {"Spec": _template(5 * _MINUTE)}]
         )
         == 300
@@ -87,7 +87,7 @@ def test_the_longest_grace_period_counts():
     ("tasks", "seconds"), [([], 0), ([{"Spec": _template()}], 10), ([{"Spec": {}}], 10)]
 )
 def test_the_default_grace_period_is_the_engines(tasks, seconds):
-    assert judgement.find_grace_seconds(tasks) == seconds
+    assert rollout_status.find_grace_seconds(tasks) == seconds
 
 
 @pytest.mark.parametrize(
@@ -100,4 +100,4 @@ def test_the_default_grace_period_is_the_engines(tasks, seconds):
     ],
 )
 def test_a_step_of_an_update_is_a_grace_period_and_the_delays(spec, seconds):
-    assert judgement.get_step_seconds({"Spec": spec}) == seconds
+    assert rollout_status.get_step_seconds({"Spec": spec}) == seconds

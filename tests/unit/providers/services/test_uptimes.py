@@ -73,7 +73,7 @@ def test_tasks_that_have_been_up_are_complete_at_once():
 
 def test_an_application_may_exit_until_its_database_answers():
     provider = _make_shop()
-    provider.swarm.objects.faults = memory_tasks.PassingFault(
+    provider.swarm.objects.faults = memory_tasks.TransientFault(
         "broken", 60, *provider.swarm.nodes
     )
 

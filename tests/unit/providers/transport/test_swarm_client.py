@@ -7,8 +7,8 @@ import pytest
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.absence import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.hosts import EngineError
+from azure_swarm.providers.swarm.transport.manager_errors import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import memory_engine, memory_swarm, swarm_provider, virtual_time
 

@@ -7,8 +7,8 @@ import contextlib
 import pytest
 
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.transport.absence import NoManager
 from azure_swarm.providers.swarm.transport.hosts import EngineError
+from azure_swarm.providers.swarm.transport.manager_errors import NoManager
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,

@@ -492,7 +492,7 @@ def test_a_job_ends_before_the_services_stop_for_a_move(world, store):
     (task,) = world.list_tasks(init)
     task["Status"] = {"State": "preparing"}
     objects = world.provider.swarm.objects
-    objects.faults = memory_tasks.PassingFault("slow", 100, task["NodeID"])
+    objects.faults = memory_tasks.TransientFault("slow", 100, task["NodeID"])
 
     world.bring("worker-1", _BOTH)
 

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from azure_swarm.arm import disk_backup, doors
+from azure_swarm.arm import disk_backup, temporary_rules
 from azure_swarm.operate.azure import firewalls
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.types.registry_password import RegistryPassword
@@ -121,7 +121,7 @@ async def create_and_delete_a_password(_manager):
 
 async def open_and_close_doors(manager):
     until = datetime.datetime(2099, 1, 1, tzinfo=datetime.UTC)
-    door = doors.Door(home.CLIENT_ADDRESS, "run", until)
+    door = temporary_rules.TemporaryRule(home.CLIENT_ADDRESS, "run", until)
     for firewall in (f"{azure.NETWORK}/networkSecurityGroups/nsg", _REGISTRY):
         await firewalls.change(manager, firewall, lambda found: found.open(door))
         assert (await firewalls.find(manager, firewall)).list_doors() == [door]

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from azure_swarm.engine_api import judgement
-from azure_swarm.engine_api.judgement import Verdict
+from azure_swarm.engine_api import rollout_status
+from azure_swarm.engine_api.rollout_status import Verdict
 from tests.doubles.api_objects import make_node, make_restarted, make_service, make_task
 
 _OLD: dict[str, Any] = {"Spec": {"ContainerSpec": {"Image": "web@sha256:1"}}}
@@ -312,7 +312,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
     ],
 )
 def test_a_service_is_judged(service, tasks, nodes, verdict, text):
-    result = judgement.judge(service, tasks, nodes)
+    result = rollout_status.judge(service, tasks, nodes)
 
     assert (result.verdict, result.text) == (verdict, text)
 
@@ -323,15 +323,17 @@ def test_the_latest_three_distinct_errors_are_quoted():
         for at, error in enumerate("abbcda", start=1)
     ]
 
-    text = judgement.judge(make_service(), tasks, [make_node()]).text
+    text = rollout_status.judge(make_service(), tasks, [make_node()]).text
 
     assert text.endswith("; its tasks say: a; d; c")
 
 
 def test_a_task_of_an_earlier_update_does_not_explain_a_rollback():
     earlier = make_task("complete", ID="unhealthy", **_OLD)
-    baseline = judgement.make_baseline([earlier])
+    baseline = rollout_status.make_baseline([earlier])
     service = make_service(UpdateStatus={"State": "rollback_started"})
     tasks = [earlier, make_task("rejected", ID="new", error="No such image")]
 
-    assert judgement.judge(service, tasks, [make_node()], baseline).failed == {"new"}
+    assert rollout_status.judge(service, tasks, [make_node()], baseline).failed == {
+        "new"
+    }
