@@ -27,9 +27,11 @@ class Request:
     """End the promotion, and build the images from the checkout."""
     promotion: record.Promotion | None = None
     cluster: str = ""
-    """The cluster that gets the promotion, if the stack has several."""
+    """The cluster that `promotion` or `application` applies to, if the stack has several."""
     source_outputs: Mapping[str, Any] = dataclasses.field(default_factory=dict)
     """The decrypted outputs that give a detached promotion access to the other registry."""
+    application: str = ""
+    """The only application to deploy; empty to deploy the whole stack."""
 
     @contextlib.contextmanager
     def publish(self) -> Iterator[None]:

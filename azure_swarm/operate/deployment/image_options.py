@@ -12,6 +12,7 @@ def make_request(
     keep_images: bool,
     pull: bool,
     build: bool,
+    application: str = "",
 ) -> requests.Request:
     """Return the request for some options. Raise a `ToolError` if they cannot take effect."""
     option = stack.hints.option
@@ -21,6 +22,11 @@ def make_request(
             f"{option('KEEP_IMAGES', True)} cannot be combined with {other}, "
             "which changes images. Use only one of them."
         )
+    if build and application:
+        raise operate.ToolError(
+            f"{option('BUILD', True)} ends the promotion of all applications, so it cannot "
+            f"be limited to {application}. Remove the option or the application's name."
+        )
     if build:
         settings = stack.settings
         if settings[promotion.FROM] or settings_files.parse(settings[history.DIGESTS]):
@@ -29,4 +35,10 @@ def make_request(
                 f"{option('BUILD', True)} cannot build them. Remove the settings "
                 f"{promotion.FROM} and {history.DIGESTS} first."
             )
-    return requests.Request(keep_images, pull, build)
+    return requests.Request(
+        keep_images,
+        pull,
+        build,
+        cluster=stack.cluster if application else "",
+        application=application,
+    )
