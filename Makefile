@@ -15,9 +15,10 @@ ifeq ($(filter test-smoke test-suites,$(MAKECMDGOALS)),)
 .NOTPARALLEL:
 endif
 
-# Each file in this folder is a command: context_rm.py is `make context-rm`. tools/make.py leaves out the same ones.
-command_files := $(wildcard azure_swarm/cli/commands/[a-z]*.py)
-commands := $(filter-out ci completion compose cp env init pulumi sandbox setup sweep,$(subst _,-,$(basename $(notdir $(command_files)))))
+# The commands that are also targets. This list is frozen: a new command gets no target. tools/make.py reads it for the help.
+commands := arm audit backup backups branch check-alerts clean-registry context context-rm cost doctor down drift
+commands += exec fit forward logs names page policy preview promote reboot record recover refresh releases restart
+commands += restore role rollback rotate-keys run sleep ssh ssh-config status unlock up url wake
 
 # $(call typed,YES) is the variable's value if it is on the command line. In the environment it may mean something else.
 typed = $(if $(filter command,$(origin $(1))),$($(1)))
@@ -72,7 +73,8 @@ up preview: $(if $(wildcard .venv),,setup)
 $(commands):
 	@$(if $(filter names,$@),,tools/setup/run venv)
 	@STACK='$(STACK)' CLOUD=$(CLOUD) CLUSTER='$(call typed,CLUSTER)' ADMIT='$(call typed,ADMIT)' YES='$(call typed,YES)' \
-		$(foreach name,APPLICATION BUILD FORCE_DETACH KEEP_IMAGES LIFT PULL TO,$(name)='$(call typed,$(name))') \
+		$(foreach name,APPLICATION BUILD FORCE_DETACH KEEP_IMAGES LIFT PULL TO VERBOSE,$(name)='$(call typed,$(name))') \
+		$(if $(filter up preview,$@),JSON='$(call typed,JSON)') \
 		$(python) -m tools.make $@
 
 ##@ Start

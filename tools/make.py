@@ -14,19 +14,6 @@ from azure_swarm import hints
 from azure_swarm.cli import commands, parsing
 
 _OFF = ("0", "no", "No", "NO", "false", "False", "FALSE")
-# These take more than variables can say, or make has its own.
-_NO_TARGETS = (
-    "ci",
-    "completion",
-    "compose",
-    "cp",
-    "env",
-    "init",
-    "pulumi",
-    "sandbox",
-    "setup",
-    "sweep",
-)
 
 
 def make_arguments(target: str, variables: Mapping[str, str]) -> list[str]:
@@ -50,14 +37,15 @@ def list_help() -> Iterator[str]:
         "the defaults are STACK=dev CLOUD=sandbox"
     )
     sections: dict[str, list[tuple[str, str]]] = {name: [] for name in commands.Subject}
-    targets = {name: name for name in commands.list_names() if name not in _NO_TARGETS}
+    makefile = (tools.CHECKOUT / "Makefile").read_text(encoding="utf-8")
+    lines = re.findall(r"^commands [:+]= (.*)", makefile, re.MULTILINE)
+    targets = {name: name for line in lines for name in line.split()}
     for name, summary, command in parsing.summarize(targets):
         sections[command.subject].append(
             (name, summary + _name_variables(name, command))
         )
 
     # A line "##@ Heading" of the Makefile applies to the targets below it.
-    makefile = (tools.CHECKOUT / "Makefile").read_text(encoding="utf-8")
     for part in makefile.split("\n##@ ")[1:]:
         heading = part.partition("\n")[0]
         rows = sections.setdefault(heading, [])

@@ -1,192 +1,60 @@
-"""One file for each command: `clean_registry.py` is `azure-swarm clean-registry`.
+"""Implements each command in one module: `clean_registry.py` is `azure-swarm clean-registry`.
 
-The command line and the Makefile find the files by themselves. Each file has:
-
-- a docstring, which is its help and ends with examples;
-- `COMMAND`, which declares the options and what must happen first;
-- `run`, which gets what the command works on and each option by name, and returns the
-  exit code.
-
-In make, each option is the variable of the same name: `--host` is HOST.
+A module is imported only when its command runs. Its `run` function receives the project or
+the stack, and each option by name. It returns the exit code. Its `COMMAND` refers to the
+help and options in `cli/declarations`.
 """
 
-import argparse
-import ast
-import dataclasses
-import enum
 import importlib
-import pathlib
 import types
-from collections.abc import Sequence
 
-_FOLDER = pathlib.Path(__file__).parent
-
-
-class Subject(enum.StrEnum):
-    """The headings of the help, in their order."""
-
-    START = "Start"
-    DEPLOY = "Deploy"
-    LOOK = "Inspect"
-    ENTER = "Connect"
-    DATA = "Backups"
-    MAINTAIN = "Maintain"
-    PLAN = "Plan, without deploying"
-    TOOLS = "Use other tools"
-
-
-class Scope(enum.Enum):
-    """The first argument of a command's `run` function: nothing, the project, or the stack."""
-
-    NOTHING = enum.auto()
-    PROJECT = enum.auto()
-    STACK = enum.auto()
-
-
-@dataclasses.dataclass(frozen=True)
-class Option:
-    """An option with a value: `--host worker-0`, or HOST=worker-0."""
-
-    flag: str
-    help: str
-    default: str = ""
-    parameter: str | None = None
-    """The name of the `run` function's parameter, if it differs from the flag's name."""
-    is_positional: bool = False
-    """Whether the value may also be given positionally, as in `ssh worker-0`."""
-    short: str = ""
-    """The flag's one-letter form, such as `-s`."""
-
-    @property
-    def variable(self) -> str:
-        """The make variable for this option, such as HOST for `--host`."""
-        return self.flag.removeprefix("--").upper().replace("-", "_")
-
-    def add_to(self, parser: argparse.ArgumentParser) -> None:
-        """Add this option to an argument parser."""
-        parameter = self.parameter or self.variable.lower()
-        parser.add_argument(
-            *filter(None, [self.flag, self.short]),
-            dest=parameter,
-            default=self.default,
-            metavar=self.variable,
-            help=f"the same as {self.variable}" if self.is_positional else self.help,
-        )
-        if self.is_positional:
-            parser.add_argument(
-                parameter,
-                nargs="?",
-                default=argparse.SUPPRESS,
-                metavar=self.variable,
-                help=self.help,
-            )
-
-
-class Switch(Option):
-    """An option that is on or off: `--force`, or FORCE=1."""
-
-    def add_to(self, parser: argparse.ArgumentParser) -> None:
-        """Add this boolean flag to an argument parser."""
-        parser.add_argument(
-            *filter(None, [self.flag, self.short]),
-            dest=self.parameter,
-            action="store_true",
-            help=self.help,
-        )
-
-
-class Repeated(Option):
-    """An option that may be given several times. Its parameter is a list."""
-
-    def add_to(self, parser: argparse.ArgumentParser) -> None:
-        """Add this repeatable option to an argument parser."""
-        parser.add_argument(
-            *filter(None, [self.flag, self.short]),
-            dest=self.parameter,
-            action="append",
-            default=[],
-            metavar=self.variable,
-            help=self.help,
-        )
-
-
-JSON = Switch("--json", "print the result, or an error, as JSON", parameter="as_json")
-PLAN = Switch("--json", "only print the plan, as JSON", parameter="as_json")
-IMAGE_OPTIONS = (
-    Switch("--keep-images", "keep the running images, and build nothing"),
-    Switch("--pull", "update each image tag to its current digest"),
-    Switch("--build", "end a promotion, and build the images from this checkout"),
+from azure_swarm.cli import declarations
+from azure_swarm.cli.schema import (
+    CMD,
+    HOST,
+    IMAGE_OPTIONS,
+    JSON,
+    PLAN,
+    SERVICE,
+    STACK,
+    Command,
+    Option,
+    Repeated,
+    Scope,
+    Subject,
+    Switch,
 )
-SERVICE = Option("--service", "the service, such as web", is_positional=True)
-HOST = Option("--host", "the host, such as worker-0", is_positional=True)
-CMD = Option("--cmd", "a command to run instead of a shell; or write it after --")
-STACK = Option(
-    "--stack", "the environment, such as prod; default: dev", "dev", short="-s"
-)
-_CLOUD = Option("--cloud", "sandbox, which is the default, or azure")
-_CLUSTER = Option("--cluster", "one of the clusters, if the stack has several")
-_ADMIT = Option("--admit", "let in this public address of yours, for this run only")
-_YES = Switch("--yes", "answer every question with yes")
 
-
-@dataclasses.dataclass(frozen=True)
-class Command:
-    """The declaration of a command's options and prerequisites."""
-
-    subject: Subject
-    options: Sequence[Option] = ()
-    scope: Scope = Scope.STACK
-    words: str = ""
-    """The usage placeholder for extra arguments, if `run` accepts them as `words`."""
-    announces_stack: bool = False
-    """Whether to print the cloud and stack name first, and to accept `--yes`.
-
-    Commands that change a stack set this, so a forgotten `--cloud azure` is obvious.
-    """
-    needs_settings: bool = False
-    """Whether to validate the stack's settings first, as needed to run the Pulumi program."""
-    deploys: bool = False
-    """Whether the command deploys the stack.
-
-    In the sandbox, such a command rejects settings that would lock the operator out.
-    """
-    needs_pulumi: bool = True
-    """Install Pulumi first, if it is missing."""
-    needs_docker: bool = False
-    """Whether to set up Docker first, including the sandbox's images when using the sandbox."""
-    takes_secret: bool = False
-    """Whether errors hide unrecognized arguments, since a user may have typed a secret there."""
-
-    def list_options(self) -> list[Option]:
-        """List the command's own options, and those that it shares with others."""
-        options = list(self.options)
-        if self.scope is Scope.STACK:
-            options += [STACK, _CLOUD, _CLUSTER, _ADMIT]
-        if self.announces_stack:
-            options.append(_YES)
-        return options
+__all__ = [
+    "CMD",
+    "HOST",
+    "IMAGE_OPTIONS",
+    "JSON",
+    "PLAN",
+    "SERVICE",
+    "STACK",
+    "Command",
+    "Option",
+    "Repeated",
+    "Scope",
+    "Subject",
+    "Switch",
+    "describe",
+    "list_names",
+    "load",
+]
 
 
 def list_names() -> list[str]:
     """List the commands in alphabetical order."""
-    return sorted(file.stem.replace("_", "-") for file in _FOLDER.glob("[a-z]*.py"))
+    return sorted(declarations.COMMANDS)
 
 
 def describe(name: str) -> tuple[str, Command]:
-    """Return the docstring and the `COMMAND` of a command, without importing it.
-
-    Importing a command takes ten times as long as generating the whole help. `COMMAND`
-    is evaluated here instead, so it may only use names from this module.
-    """
-    file = _FOLDER / f"{name.replace('-', '_')}.py"
-    head, _, _ = file.read_bytes().partition(b"\ndef ")
-    module = ast.parse(head)
-    for statement in module.body:
-        match statement:
-            case ast.Assign(targets=[ast.Name("COMMAND")], value=value):
-                command = eval(compile(ast.Expression(value), file, "eval"))
-                return ast.get_docstring(module) or "", command
-    raise LookupError(f"{file} must assign COMMAND before its functions.")
+    """Return a command's help text and declaration, without importing its module."""
+    command = declarations.COMMANDS[name]
+    examples = "".join(f"\n    azure-swarm {example}" for example in command.examples)
+    return f"{command.description}\n\nExamples:{examples}", command
 
 
 def load(name: str) -> types.ModuleType:

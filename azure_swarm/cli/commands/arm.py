@@ -1,23 +1,12 @@
-"""Export the stack as an ARM template.
-
-The template is printed to stdout, and the commands that deploy it to stderr.
-
-Examples:
-    azure-swarm arm -s prod > prod.json
-"""
+"""Export the stack as an ARM template."""
 
 from collections.abc import Sequence
 
 from azure_swarm.arm import template
-from azure_swarm.cli.commands import STACK, Command, Scope, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import environments, projects, terminal
 
-COMMAND = Command(
-    Subject.PLAN,
-    options=[STACK],
-    scope=Scope.PROJECT,
-    words="[SETTING=VALUE...]",
-)
+COMMAND = declarations.COMMANDS["arm"]
 
 
 def run(project: projects.Project, stack: str, words: Sequence[str]) -> int:

@@ -1,14 +1,10 @@
-"""Check the hosts against the rules of docker-bench-security.
+"""Check the hosts against the rules of docker-bench-security."""
 
-Examples:
-    azure-swarm audit -s prod --cloud azure
-"""
-
-from azure_swarm.cli.commands import JSON, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import audit
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.MAINTAIN, options=[JSON])
+COMMAND = declarations.COMMANDS["audit"]
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

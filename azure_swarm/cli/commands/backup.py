@@ -1,30 +1,18 @@
-"""Back up the volumes by taking a snapshot of the data disk.
-
-Examples:
-    azure-swarm backup
-    azure-swarm backup --keep 14 -s prod --cloud azure --yes
-"""
+"""Back up the volumes by taking a snapshot of the data disk."""
 
 import contextlib
 import re
 import sys
 
 from azure_swarm import hints, operate
-from azure_swarm.cli.commands import JSON, Command, Option, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.releases import record
 
-COMMAND = Command(
-    Subject.DATA,
-    options=[
-        Option("--keep", "how many to keep of the backups that this command has taken"),
-        JSON,
-    ],
-    announces_stack=True,
-)
+COMMAND = declarations.COMMANDS["backup"]
 
 
 def run(stack: Stack, keep: str, as_json: bool) -> int:

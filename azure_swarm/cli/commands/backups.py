@@ -1,17 +1,13 @@
-"""List the backups, which are snapshots of the data disk.
-
-Examples:
-    azure-swarm backups -s prod --cloud azure
-"""
+"""List the backups, which are snapshots of the data disk."""
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import JSON, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.volumes import snapshots
 
-COMMAND = Command(Subject.DATA, options=[JSON])
+COMMAND = declarations.COMMANDS["backups"]
 
 
 def run(stack: Stack, as_json: bool) -> int:

@@ -1,17 +1,4 @@
-"""Manage preview environments for pull requests.
-
-A preview environment is a copy of your applications that runs on the stack's hosts. It
-is built from your working tree, and has its own networks, secrets and volumes. Its
-hostnames are those of the stack's sites, prefixed with its name. Running `branch up`
-again updates it and keeps its data.
-
-Examples:
-    azure-swarm branch up pr-12
-    azure-swarm branch up pr-12 --backup latest --cloud azure
-    azure-swarm logs pr-12_web
-    azure-swarm branch list
-    azure-swarm branch down pr-12
-"""
+"""Manage preview environments for pull requests."""
 
 import contextlib
 import json
@@ -19,7 +6,8 @@ import re
 import sys
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import JSON, Command, Option, Subject, restore
+from azure_swarm.cli import declarations
+from azure_swarm.cli.commands import restore
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.branches import lifecycle
@@ -28,17 +16,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
-COMMAND = Command(
-    Subject.DEPLOY,
-    options=[
-        Option("--action", "up, down or list", is_positional=True),
-        Option("--branch", "its name, such as pr-12", is_positional=True),
-        Option("--backup", "a backup, or latest, that new volumes begin with"),
-        JSON,
-    ],
-    announces_stack=True,
-    needs_docker=True,
-)
+COMMAND = declarations.COMMANDS["branch"]
 
 # Double hyphens are reserved: they separate a preview environment's name from the name
 # of an additional application.

@@ -1,24 +1,15 @@
-"""Send a test alert, and report whether it was delivered.
-
-The alert goes through Azure Monitor's action group, and through Alertmanager if
-`monitoring` is on. The exit code is 0 only if each of them confirms the delivery. For an
-e-mail address, Azure confirms only that it has sent the message, and the address may first
-need to be confirmed with a passcode.
-
-Examples:
-    azure-swarm check-alerts -s prod --cloud azure
-"""
+"""Send a test alert, and report whether it was delivered."""
 
 from collections.abc import Callable
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.alerts import action_group, alertmanager
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
-COMMAND = Command(Subject.MAINTAIN, announces_stack=True)
+COMMAND = declarations.COMMANDS["check-alerts"]
 
 
 def run(stack: Stack) -> int:

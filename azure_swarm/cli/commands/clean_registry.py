@@ -1,11 +1,4 @@
-"""Delete old, unused images from the private registry.
-
-Azure's own retention policies do not know which images are in use, and services pull
-images by digest (docs/adr/images.md).
-
-Examples:
-    azure-swarm clean-registry --days 90
-"""
+"""Delete old, unused images from the private registry."""
 
 import collections
 import datetime
@@ -13,7 +6,7 @@ import re
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Option, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.access import forwarding
 from azure_swarm.operate.registry import entries, repositories, retention, uses
@@ -21,11 +14,7 @@ from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport import image_registry
 
-COMMAND = Command(
-    Subject.MAINTAIN,
-    options=[Option("--days", "how old images must be; default: 30", default="30")],
-    announces_stack=True,
-)
+COMMAND = declarations.COMMANDS["clean-registry"]
 
 _SHORT = len("sha256:") + 12
 

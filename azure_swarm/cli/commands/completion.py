@@ -1,11 +1,4 @@
-"""Print a shell completion script for bash or zsh.
-
-The script completes commands, options, and the names of stacks, hosts and services.
-
-Examples:
-    azure-swarm completion bash >> ~/.bashrc
-    azure-swarm completion zsh >> ~/.zshrc
-"""
+"""Print a shell completion script for bash or zsh."""
 
 import contextlib
 import itertools
@@ -16,18 +9,10 @@ import sys
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli import commands
-from azure_swarm.cli.commands import Command, Option, Scope, Subject
+from azure_swarm.cli import commands, declarations
 from azure_swarm.operate import projects
 
-COMMAND = Command(
-    Subject.START,
-    options=[
-        Option("--shell", "bash or zsh", is_positional=True),
-        Option("--line", "for the script: print what may end this command line"),
-    ],
-    scope=Scope.NOTHING,
-)
+COMMAND = declarations.COMMANDS["completion"]
 
 # The scripts call azure-swarm for every completion, so they never become outdated.
 _SCRIPTS = {

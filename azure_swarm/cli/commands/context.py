@@ -1,15 +1,11 @@
-"""Create a Docker context and an SSH config for the swarm.
-
-Examples:
-    azure-swarm context -s test
-"""
+"""Create a Docker context and an SSH config for the swarm."""
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate.access import docker_contexts, openssh
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.TOOLS)
+COMMAND = declarations.COMMANDS["context"]
 
 
 def run(stack: Stack) -> int:

@@ -1,18 +1,12 @@
-"""Remove the stack's Docker context, SSH config and local key copy.
-
-This undoes `context` and `ssh-config`.
-
-Examples:
-    azure-swarm context-rm -s test
-"""
+"""Remove the stack's Docker context, SSH config and local key copy."""
 
 import shutil
 
-from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate.access import docker_contexts, openssh
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.TOOLS)
+COMMAND = declarations.COMMANDS["context-rm"]
 
 
 def run(stack: Stack) -> int:

@@ -1,24 +1,14 @@
-"""Estimate the stack's monthly cost on Azure.
-
-Examples:
-    azure-swarm cost -s prod
-    azure-swarm cost -s prod workers=5
-"""
+"""Estimate the stack's monthly cost on Azure."""
 
 import dataclasses
 import json
 from collections.abc import Sequence
 
 from azure_swarm.arm import costs, disk_backup
-from azure_swarm.cli.commands import JSON, STACK, Command, Scope, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import environments, projects, settings_files, terminal
 
-COMMAND = Command(
-    Subject.PLAN,
-    options=[STACK, JSON],
-    scope=Scope.PROJECT,
-    words="[SETTING=VALUE...]",
-)
+COMMAND = declarations.COMMANDS["cost"]
 
 
 def run(

@@ -1,14 +1,4 @@
-"""Copy files to or from a service or volume, or from a backup.
-
-One argument is SERVICE:PATH or VOLUME:PATH. The other is a local path, or `-` for a tar
-stream. As with `docker compose cp`, a source that ends in `/.` copies a folder's
-contents. New files belong to the owner of the folder that they are copied into.
-
-Examples:
-    azure-swarm cp ./uploads/. web:/app/uploads
-    azure-swarm cp shop_data:/ ./data
-    azure-swarm cp --from latest web:/app/uploads/logo.png .
-"""
+"""Copy files to or from a service or volume, or from a backup."""
 
 import os
 import re
@@ -17,7 +7,8 @@ import sys
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Option, Subject, Switch, restore
+from azure_swarm.cli import declarations
+from azure_swarm.cli.commands import restore
 from azure_swarm.engine_api import homes
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import archives, openssh, remote_paths, transfers
@@ -28,17 +19,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
-COMMAND = Command(
-    Subject.ENTER,
-    options=[
-        Option("--from", "the backup to read from, or 'latest'", parameter="backup"),
-        Option("--index", "the replica; default: copy to all, and from the first"),
-        Option("--chown", "the owner of the copied files, as UID:GID"),
-        Switch("--archive", "keep the source's numeric owners", short="-a"),
-        Switch("--follow-link", "follow the source if it is a link", short="-L"),
-    ],
-    words="SOURCE DESTINATION",
-)
+COMMAND = declarations.COMMANDS["cp"]
 _REMOTE = re.compile(r"(\w[\w.-]*):/*(.*)", re.DOTALL)
 
 

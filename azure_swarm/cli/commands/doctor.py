@@ -1,17 +1,10 @@
-"""Diagnose problems with this machine and the stack, and suggest fixes.
-
-Each finding is a root cause with the command that fixes it. Before the first deployment on
-Azure, it checks the login, the subscription, quotas and the state backend instead.
-
-Examples:
-    azure-swarm doctor -s prod --cloud azure
-"""
+"""Diagnose problems with this machine and the stack, and suggest fixes."""
 
 import dataclasses
 import json
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import JSON, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.azure import admission
 from azure_swarm.operate.deployment import preflight
@@ -25,7 +18,7 @@ from azure_swarm.operate.health import (
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
-COMMAND = Command(Subject.LOOK, options=[JSON])
+COMMAND = declarations.COMMANDS["doctor"]
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

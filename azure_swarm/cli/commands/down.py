@@ -1,12 +1,8 @@
-"""Destroy the stack.
-
-Examples:
-    azure-swarm down
-    azure-swarm down -s test --cloud azure
-"""
+"""Destroy the stack."""
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Subject, context_rm
+from azure_swarm.cli import declarations
+from azure_swarm.cli.commands import context_rm
 from azure_swarm.engine_api import disk
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import openssh
@@ -16,7 +12,7 @@ from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.volumes import snapshots
 
-COMMAND = Command(Subject.DEPLOY, announces_stack=True, needs_docker=True)
+COMMAND = declarations.COMMANDS["down"]
 
 
 def run(stack: Stack) -> int:

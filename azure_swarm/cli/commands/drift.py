@@ -1,23 +1,15 @@
-"""Report resources that were changed or deleted outside Pulumi.
-
-This changes neither the state nor the resources. The exit code is 0 only if all resources
-were checked and match the state.
-
-Examples:
-    azure-swarm drift -s prod --cloud azure
-    azure-swarm drift -s prod --cloud azure --json
-"""
+"""Report resources that were changed or deleted outside Pulumi."""
 
 import dataclasses
 import json
 
-from azure_swarm.cli.commands import JSON, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.deployment import drift
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.LOOK, options=[JSON], needs_docker=True)
+COMMAND = declarations.COMMANDS["drift"]
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

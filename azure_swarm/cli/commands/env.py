@@ -1,16 +1,4 @@
-"""Store `.env` and other env files in a stack's settings, encrypted.
-
-A stack that stores a file no longer reads the local one, so every clone deploys the same
-values. `import` without a file stores every env file that the compose files use. `list`
-shows names, never values. `set` reads the value from standard input, or asks for it.
-
-Examples:
-    azure-swarm env import -s prod --cloud azure
-    azure-swarm env import .env.production --file .env -s prod --cloud azure
-    azure-swarm env list -s prod --cloud azure
-    azure-swarm env set DB_PASSWORD -s prod --cloud azure
-    azure-swarm env remove DEBUG --file web.env -s prod --cloud azure
-"""
+"""Store `.env` and other env files in a stack's settings, encrypted."""
 
 import getpass
 import json
@@ -20,7 +8,7 @@ import re
 import sys
 
 from azure_swarm import compose, operate
-from azure_swarm.cli.commands import JSON, Command, Option, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.compose import documents, env_editing, env_sources
 from azure_swarm.operate import (
     env_settings,
@@ -32,18 +20,7 @@ from azure_swarm.operate import (
 from azure_swarm.operate.deployment import runs
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(
-    Subject.DEPLOY,
-    options=[
-        Option("--action", "import, list, set or remove", is_positional=True),
-        Option("--name", "the file to import, or the entry's name", is_positional=True),
-        Option("--file", "the env file of the compose files, if they use several"),
-        JSON,
-    ],
-    announces_stack=True,
-    needs_settings=True,
-    takes_secret=True,
-)
+COMMAND = declarations.COMMANDS["env"]
 
 _NAME = re.compile(r"[\w.-]+", re.ASCII)
 _Changes = dict[pathlib.Path, bytes]

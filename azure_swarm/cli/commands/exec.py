@@ -1,18 +1,13 @@
-"""Open a shell or run a command in a service's container.
-
-Examples:
-    azure-swarm exec web
-    azure-swarm exec web -- cat /etc/resolv.conf
-"""
+"""Open a shell or run a command in a service's container."""
 
 import re
 import shlex
 
-from azure_swarm.cli.commands import CMD, SERVICE, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate.access import openssh, tasks
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.ENTER, options=[SERVICE, CMD])
+COMMAND = declarations.COMMANDS["exec"]
 
 # An image may have no shell, so a shell is used only for commands that contain shell
 # metacharacters, a variable assignment, or a builtin with no executable equivalent.

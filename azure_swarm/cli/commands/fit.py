@@ -1,21 +1,17 @@
-"""Show each service's resource needs and the cheapest workers that fit.
-
-Examples:
-    azure-swarm fit -s prod --cloud azure
-"""
+"""Show each service's resource needs and the cheapest workers that fit."""
 
 import json
 
 from azure_swarm import operate
 from azure_swarm.arm import catalogue
-from azure_swarm.cli.commands import JSON, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.fit import measurement, needs, report, workers
 from azure_swarm.operate.health import inspection
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.MAINTAIN, options=[JSON], needs_settings=True)
+COMMAND = declarations.COMMANDS["fit"]
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

@@ -1,31 +1,13 @@
-"""Forward a local port to a service.
-
-Give the container's port, which does not need to be published. With 8080:80, local port
-8080 is forwarded to container port 80. Press Ctrl-C to stop.
-
-Examples:
-    azure-swarm forward db 5432
-    azure-swarm forward web 8080:80
-"""
+"""Forward a local port to a service."""
 
 import re
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import SERVICE, Command, Option, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate.access import openssh, tasks
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(
-    Subject.ENTER,
-    options=[
-        SERVICE,
-        Option(
-            "--port",
-            "the container's port, such as 6379, or 8080:80 for another one here",
-            is_positional=True,
-        ),
-    ],
-)
+COMMAND = declarations.COMMANDS["forward"]
 
 _LAST_PORT = 65535
 

@@ -1,15 +1,4 @@
-"""Create a Pulumi project for a compose file in the deploy folder.
-
-The command does not edit your compose files. It writes deploy/compose.override.yaml, which
-adapts them for a swarm, and warns about downtime, data loss, exposure and failed
-deployments. Existing files are not overwritten, so a second run only shows what it would add.
-
-Examples:
-    azure-swarm init --location swedencentral
-    azure-swarm init --file docker/compose.prod.yaml --name notes
-    azure-swarm init --file compose.yaml --file compose.live.yaml --prod small
-    azure-swarm init --ci github
-"""
+"""Create a Pulumi project for a compose file in the deploy folder."""
 
 import dataclasses
 import json
@@ -18,23 +7,11 @@ import shlex
 from collections.abc import Iterator, Sequence
 
 from azure_swarm import hints
-from azure_swarm.cli.commands import JSON, Command, Option, Repeated, Scope, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.scaffold import project
 
-COMMAND = Command(
-    Subject.START,
-    options=[
-        Option("--location", "the Azure region, such as swedencentral; default: ask"),
-        Repeated("--file", "a compose file; repeat it to merge several", short="-f"),
-        Option("--name", "the project's name; default: that of the file or its folder"),
-        Option("--prod", "small: give prod one host instead of three"),
-        Option("--pin", "where the project gets azure-swarm; default: this version"),
-        Option("--ci", "github: also write a workflow that deploys test and prod"),
-        JSON,
-    ],
-    scope=Scope.NOTHING,
-)
+COMMAND = declarations.COMMANDS["init"]
 
 
 def run(

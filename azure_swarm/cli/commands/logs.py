@@ -1,13 +1,4 @@
-"""Show a service's logs.
-
-The command reads all hosts directly, so it works without a quorum. If it cannot read a
-host, it shows the logs of the other hosts, names that host, and exits with 1.
-
-Examples:
-    azure-swarm logs web --since 10m
-    azure-swarm logs web --tail 100
-    azure-swarm logs web --follow
-"""
+"""Show a service's logs."""
 
 import contextlib
 import datetime
@@ -15,21 +6,12 @@ import json
 import re
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import JSON, SERVICE, Command, Option, Subject, Switch
+from azure_swarm.cli import declarations
 from azure_swarm.operate.logs import entries, host_logs, service_logs
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
-COMMAND = Command(
-    Subject.LOOK,
-    options=[
-        SERVICE,
-        Option("--since", "how old the output may be, such as 10m"),
-        Option("--tail", "show only this many of the latest lines, such as 100"),
-        Switch("--follow", "continue with what is written next"),
-        JSON,
-    ],
-)
+COMMAND = declarations.COMMANDS["logs"]
 
 _UNIT_SECONDS = {
     "ns": 1e-9,

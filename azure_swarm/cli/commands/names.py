@@ -1,15 +1,11 @@
-"""List host and service names for shell completion.
-
-Examples:
-    azure-swarm names -s test
-"""
+"""List host and service names for shell completion."""
 
 from azure_swarm.boot import host_names
-from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.TOOLS, needs_pulumi=False)
+COMMAND = declarations.COMMANDS["names"]
 
 
 def run(stack: Stack) -> int:

@@ -1,19 +1,15 @@
-"""Serve a live web dashboard for the stack until Ctrl-C.
-
-Examples:
-    azure-swarm page -s prod --cloud azure
-"""
+"""Serve a live web dashboard for the stack until Ctrl-C."""
 
 import contextlib
 import threading
 
-from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.page import server
 from azure_swarm.operate.page.collector import Collector
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.LOOK)
+COMMAND = declarations.COMMANDS["page"]
 
 
 def run(stack: Stack) -> int:

@@ -1,23 +1,12 @@
-"""Check the declared resources against the security policies.
-
-A violation makes the command fail, unless the stack is dev or the rule is advisory.
-
-Examples:
-    azure-swarm policy -s prod
-"""
+"""Check the declared resources against the security policies."""
 
 from collections.abc import Sequence
 
 from azure_swarm import policy
-from azure_swarm.cli.commands import STACK, Command, Scope, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import environments, projects, terminal
 
-COMMAND = Command(
-    Subject.PLAN,
-    options=[STACK],
-    scope=Scope.PROJECT,
-    words="[SETTING=VALUE...]",
-)
+COMMAND = declarations.COMMANDS["policy"]
 
 
 def run(project: projects.Project, stack: str, words: Sequence[str]) -> int:

@@ -1,20 +1,10 @@
-"""Show what `up` would change.
+"""Show what `up` would change."""
 
-Examples:
-    azure-swarm preview -s prod --cloud azure
-"""
-
-from azure_swarm.cli.commands import IMAGE_OPTIONS, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate.deployment import image_options, outcomes, runs
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(
-    Subject.DEPLOY,
-    options=IMAGE_OPTIONS,
-    announces_stack=True,
-    needs_settings=True,
-    needs_docker=True,
-)
+COMMAND = declarations.COMMANDS["preview"]
 
 
 def run(
@@ -22,6 +12,9 @@ def run(
     keep_images: bool = False,
     pull: bool = False,
     build: bool = False,
+    application: str = "",
+    as_json: bool = False,
+    verbose: bool = False,
 ) -> int:
     """Run `pulumi preview`, without repairing the state left by an interrupted run."""
     request = image_options.make_request(stack, keep_images, pull, build)

@@ -1,18 +1,11 @@
-"""Deploy the images of another stack's release, without a build.
-
-The settings and compose files come from this checkout. The stack records the promotion,
-so every later `up` keeps these images.
-
-Examples:
-    azure-swarm promote --from test -s prod --cloud azure
-    azure-swarm promote --from test --release 12 -s prod --cloud azure
-"""
+"""Deploy the images of another stack's release, without a build."""
 
 import json
 from collections.abc import Mapping
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import PLAN, Command, Option, Subject, up
+from azure_swarm.cli import declarations
+from azure_swarm.cli.commands import up
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import (
     history,
@@ -28,21 +21,16 @@ from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.releases import record, versions
 
-COMMAND = Command(
-    Subject.DEPLOY,
-    options=[
-        Option("--from", "the stack whose images to run", parameter="source"),
-        Option("--release", "a release of that stack; default: its running release"),
-        PLAN,
-    ],
-    announces_stack=True,
-    needs_settings=True,
-    deploys=True,
-    needs_docker=True,
-)
+COMMAND = declarations.COMMANDS["promote"]
 
 
-def run(stack: Stack, source: str, as_json: bool, release: str = "") -> int:
+def run(
+    stack: Stack,
+    source: str,
+    as_json: bool,
+    release: str = "",
+    verbose: bool = False,
+) -> int:
     """Show the plan for promoting another stack's images, and deploy it after confirmation.
 
     With `as_json`, only print the plan.

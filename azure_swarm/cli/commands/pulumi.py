@@ -1,20 +1,14 @@
-"""Run a Pulumi command on the stack, in the project's folder.
-
-Examples:
-    azure-swarm pulumi config set workers 3
-    azure-swarm pulumi config set --secret --path secrets.token -s prod --cloud azure
-    azure-swarm pulumi preview --diff -s prod --cloud azure
-"""
+"""Run a Pulumi command on the stack, in the project's folder."""
 
 from collections.abc import Sequence
 
-from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import runs
 from azure_swarm.operate.stack import passphrase, pulumi_cli
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.TOOLS, words="ARGUMENT...")
+COMMAND = declarations.COMMANDS["pulumi"]
 
 
 def run(stack: Stack, words: Sequence[str]) -> int:

@@ -1,21 +1,16 @@
-"""Drain and reboot the hosts that need a reboot, one at a time.
-
-Examples:
-    azure-swarm reboot
-    azure-swarm reboot worker-0
-"""
+"""Drain and reboot the hosts that need a reboot, one at a time."""
 
 from collections.abc import Sequence
 
 from azure_swarm.boot import host_names
-from azure_swarm.cli.commands import HOST, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.hosts import data_guard, restarts
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
-COMMAND = Command(Subject.MAINTAIN, options=[HOST], announces_stack=True)
+COMMAND = declarations.COMMANDS["reboot"]
 
 
 def run(stack: Stack, host: str = "") -> int:

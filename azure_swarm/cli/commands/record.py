@@ -1,9 +1,4 @@
-"""Print the resources that the program declares, without secrets.
-
-Examples:
-    azure-swarm record -s prod --azure
-    azure-swarm record workers=5
-"""
+"""Print the resources that the program declares, without secrets."""
 
 import json
 from collections.abc import Sequence
@@ -11,15 +6,10 @@ from collections.abc import Sequence
 import yaml
 
 from azure_swarm import arm
-from azure_swarm.cli.commands import JSON, STACK, Command, Scope, Subject, Switch
+from azure_swarm.cli import declarations
 from azure_swarm.operate import environments, projects
 
-COMMAND = Command(
-    Subject.PLAN,
-    options=[STACK, Switch("--azure", "only the resources of azure-native"), JSON],
-    scope=Scope.PROJECT,
-    words="[SETTING=VALUE...]",
-)
+COMMAND = declarations.COMMANDS["record"]
 
 
 def run(

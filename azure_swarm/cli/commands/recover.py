@@ -1,19 +1,10 @@
-"""Restore service after a host has failed.
-
-The command starts stopped hosts and restarts unreachable hosts through Azure. If the
-storage host does not come back, it moves the data disk to a healthy host. It shows each
-plan and asks first. It builds and releases nothing, and is safe to interrupt and repeat.
-
-Examples:
-    azure-swarm recover -s prod --cloud azure
-    azure-swarm recover --to manager-1
-"""
+"""Restore service after a host has failed."""
 
 from collections.abc import Collection, Sequence
 
 from azure_swarm import operate
 from azure_swarm.boot import host_names
-from azure_swarm.cli.commands import Command, Option, Subject, Switch
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import failover, runs
 from azure_swarm.operate.health import deployed
@@ -23,24 +14,7 @@ from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.volumes import managed_disk
 
-COMMAND = Command(
-    Subject.MAINTAIN,
-    options=[
-        Option(
-            "--host",
-            "an unreachable host to restart even if it may still serve",
-            is_positional=True,
-        ),
-        Option(
-            "--to", "move the data disk to this host, and do not restart its old host"
-        ),
-        Switch(
-            "--force-detach",
-            "detach the data disk even if Azure cannot stop its host; recent writes may be lost",
-        ),
-    ],
-    announces_stack=True,
-)
+COMMAND = declarations.COMMANDS["recover"]
 
 _RETURN_SECONDS = 180.0
 

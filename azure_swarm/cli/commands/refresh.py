@@ -1,13 +1,9 @@
-"""Update Pulumi's state to match the actual resources.
-
-Examples:
-    azure-swarm refresh -s prod --cloud azure
-"""
+"""Update Pulumi's state to match the actual resources."""
 
 import os
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Subject, Switch
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import refreshes, repairs, runs
 from azure_swarm.operate.hosts import outage
@@ -15,13 +11,7 @@ from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
-COMMAND = Command(
-    Subject.DEPLOY,
-    options=[Switch("--force", "remove resources even if their hosts are unreachable")],
-    announces_stack=True,
-    needs_settings=True,
-    needs_docker=True,
-)
+COMMAND = declarations.COMMANDS["refresh"]
 
 
 def run(stack: Stack, force: bool = False) -> int:

@@ -1,20 +1,13 @@
-"""List the releases, with their time, commit and who deployed them.
-
-A release is an `up` or `promote` that has changed a service of your applications.
-
-Examples:
-    azure-swarm releases -s prod --cloud azure
-    azure-swarm releases --json
-"""
+"""List the releases, with their time, commit and who deployed them."""
 
 import json
 
-from azure_swarm.cli.commands import JSON, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import messages
 from azure_swarm.operate.deployment import rollback_plans, swarm_list
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.LOOK, options=[JSON])
+COMMAND = declarations.COMMANDS["releases"]
 
 
 def run(stack: Stack, as_json: bool) -> int:

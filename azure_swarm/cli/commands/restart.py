@@ -1,13 +1,6 @@
-"""Restart a service by replacing its tasks.
+"""Restart a service by replacing its tasks."""
 
-The restart follows the service's `update_config`. The command first says whether
-requests will fail.
-
-Examples:
-    azure-swarm restart web
-"""
-
-from azure_swarm.cli.commands import SERVICE, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.engine_api import ApiObject, automation
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import tasks
@@ -17,7 +10,7 @@ from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
-COMMAND = Command(Subject.MAINTAIN, options=[SERVICE], announces_stack=True)
+COMMAND = declarations.COMMANDS["restart"]
 
 
 def run(stack: Stack, service: str) -> int:

@@ -1,12 +1,4 @@
-"""Restore a volume from a backup.
-
-The volume's current data is kept on the data disk under another name. To undo the
-restore, pass that name to `--from`. The command fails if a service does not start again.
-
-Examples:
-    azure-swarm restore shop_data
-    azure-swarm restore shop_data --from-volume shop_old
-"""
+"""Restore a volume from a backup."""
 
 import contextlib
 import re
@@ -14,7 +6,7 @@ from collections.abc import AsyncIterator, Sequence
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Option, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.engine_api import ApiObject, Service, disk, judgement
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
@@ -32,19 +24,7 @@ from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 
 _START_SECONDS = 180
 
-COMMAND = Command(
-    Subject.DATA,
-    options=[
-        Option("--volume", "the volume, such as shop_data", is_positional=True),
-        Option(
-            "--from",
-            "a backup, or the folder that a restore kept; default: the newest backup",
-            parameter="source",
-        ),
-        Option("--from-volume", "the volume's name in the backup, if it was renamed"),
-    ],
-    announces_stack=True,
-)
+COMMAND = declarations.COMMANDS["restore"]
 
 
 def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:

@@ -1,22 +1,12 @@
-"""Print the Azure role definition that an operator needs.
-
-Pass the output to `az role definition create`.
-
-Examples:
-    azure-swarm role 0b1f6471-1bf0-4dda-aec3-111122223333 > role.json
-"""
+"""Print the Azure role definition that an operator needs."""
 
 import json
 
 from azure_swarm import operate
 from azure_swarm.arm import catalogue
-from azure_swarm.cli.commands import Command, Option, Scope, Subject
+from azure_swarm.cli import declarations
 
-COMMAND = Command(
-    Subject.PLAN,
-    options=[Option("--subscription", "the subscription's id", is_positional=True)],
-    scope=Scope.NOTHING,
-)
+COMMAND = declarations.COMMANDS["role"]
 
 
 def run(subscription: str) -> int:

@@ -1,20 +1,9 @@
-"""Roll back to an earlier release, without rebuilding images.
-
-Without a release number, this undoes the newest release or a failed `up`. Running it
-again does not roll back further. Images, commands, non-secret environment variables and
-configs are restored. Mounts, secret values, one-off jobs and database images are not
-rolled back. A service stays rolled back until its source changes.
-
-Examples:
-    azure-swarm rollback -s prod --cloud azure
-    azure-swarm rollback 12 --application blog
-    azure-swarm rollback --lift
-"""
+"""Roll back to an earlier release, without rebuilding images."""
 
 import json
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import PLAN, Command, Option, Subject, Switch
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import (
     history,
@@ -29,19 +18,7 @@ from azure_swarm.operate.deployment import (
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import record
 
-COMMAND = Command(
-    Subject.DEPLOY,
-    options=[
-        Option("--release", "a number that `releases` lists", is_positional=True),
-        Option("--application", "roll back only this application"),
-        Option(
-            "--service", "also roll back these databases or jobs, such as db,migrate"
-        ),
-        Switch("--lift", "let the next `up` deploy the versions that were rolled back"),
-        PLAN,
-    ],
-    announces_stack=True,
-)
+COMMAND = declarations.COMMANDS["rollback"]
 
 
 def run(

@@ -1,23 +1,15 @@
-"""Rotate the shared SSH key, the SSH CA and the host keys.
-
-Afterwards, the keys in an old copy of the state no longer give access to any host. The
-command does not deploy anything or restart services. If it is interrupted, run it
-again.
-
-Examples:
-    azure-swarm rotate-keys
-    azure-swarm rotate-keys -s prod --cloud azure
-"""
+"""Rotate the shared SSH key, the SSH CA and the host keys."""
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import Command, Subject, ssh_config
+from azure_swarm.cli import declarations
+from azure_swarm.cli.commands import ssh_config
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import rotation
 from azure_swarm.operate.deployment import repairs, runs
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.MAINTAIN, announces_stack=True)
+COMMAND = declarations.COMMANDS["rotate-keys"]
 
 
 def run(stack: Stack) -> int:

@@ -1,37 +1,17 @@
-"""Run a one-off command with a service's image, secrets and networks.
-
-As with `docker compose run`, input, output and the exit code pass through unchanged,
-and the command has a terminal if you do. It does not receive traffic, and mounts the
-service's volumes only on request. Without a command, it runs the service's own command.
-
-Examples:
-    azure-swarm run migrate
-    azure-swarm run web -- python manage.py migrate
-    azure-swarm run web --volumes -- ls /app/uploads
-    azure-swarm run db -s prod --cloud azure -- pg_dump -Fc --host db > db.dump
-"""
+"""Run a one-off command with a service's image, secrets and networks."""
 
 import itertools
 import shlex
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import SERVICE, Command, Option, Subject, Switch, exec
+from azure_swarm.cli import declarations
+from azure_swarm.cli.commands import exec
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.hosts import one_off
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(
-    Subject.ENTER,
-    options=[
-        SERVICE,
-        Option("--cmd", "the command as one line; or write it after --"),
-        Switch("--volumes", "mount the service's volumes read-only"),
-        Switch("--write-volumes", "mount the service's volumes with write access"),
-        Switch("--no-tty", "do not allocate a terminal", short="-T"),
-    ],
-    words="SERVICE [-- COMMAND...]",
-)
+COMMAND = declarations.COMMANDS["run"]
 # These flags of `docker compose run` request the default behaviour.
 _IMPLIED = ("--rm", "-i", "-t", "-it", "--interactive", "--no-deps")
 

@@ -1,18 +1,13 @@
-"""Open a shell or run a command with `pulumi` set up for the sandbox.
-
-Examples:
-    azure-swarm sandbox
-    azure-swarm sandbox pulumi stack ls
-"""
+"""Open a shell or run a command with `pulumi` set up for the sandbox."""
 
 from collections.abc import Sequence
 
 from azure_swarm import setup
-from azure_swarm.cli.commands import Command, Scope, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import projects
 from azure_swarm.sandbox import environment
 
-COMMAND = Command(Subject.TOOLS, scope=Scope.PROJECT, words="[COMMAND...]")
+COMMAND = declarations.COMMANDS["sandbox"]
 
 
 def run(project: projects.Project, words: Sequence[str]) -> int:

@@ -1,17 +1,13 @@
-"""Stop all hosts, keeping their data.
-
-Examples:
-    azure-swarm sleep -s test --cloud azure
-"""
+"""Stop all hosts, keeping their data."""
 
 import functools
 
-from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import messages
 from azure_swarm.operate.hosts import data_guard, power
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.MAINTAIN, announces_stack=True)
+COMMAND = declarations.COMMANDS["sleep"]
 
 
 def run(stack: Stack) -> int:

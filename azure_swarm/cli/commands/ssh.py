@@ -1,18 +1,13 @@
-"""Open a shell or run a command on a host.
+"""Open a shell or run a command on a host."""
 
-Examples:
-    azure-swarm ssh worker-0
-    azure-swarm ssh worker-0 -- df -h
-"""
-
-from azure_swarm.cli.commands import CMD, HOST, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.ENTER, options=[HOST, CMD])
+COMMAND = declarations.COMMANDS["ssh"]
 
 # The exit code with which ssh itself fails.
 _NOT_CONNECTED = 255

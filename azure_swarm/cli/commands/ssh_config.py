@@ -1,14 +1,10 @@
-"""Add the hosts to your SSH config, for `ssh`, `scp` and editors.
+"""Add the hosts to your SSH config, for `ssh`, `scp` and editors."""
 
-Examples:
-    azure-swarm ssh-config -s test
-"""
-
-from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.TOOLS)
+COMMAND = declarations.COMMANDS["ssh-config"]
 
 
 def run(stack: Stack) -> int:

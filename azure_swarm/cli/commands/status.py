@@ -1,9 +1,4 @@
-"""Show nodes, services, tasks, quorum, drift and URLs.
-
-Examples:
-    azure-swarm status --watch
-    azure-swarm status -s prod --cloud azure --json
-"""
+"""Show nodes, services, tasks, quorum, drift and URLs."""
 
 import contextlib
 import dataclasses
@@ -13,7 +8,7 @@ import sys
 import time
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import JSON, Command, Subject, Switch
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.health import (
     deployed,
@@ -29,9 +24,7 @@ from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
-COMMAND = Command(
-    Subject.LOOK, options=[JSON, Switch("--watch", "refresh in place, until Ctrl-C")]
-)
+COMMAND = declarations.COMMANDS["status"]
 
 _REFRESH_SECONDS = 2.0
 _MOVE_TO_TOP = "\033[H"

@@ -1,16 +1,10 @@
-"""Remove this project's sandbox from this machine, including its backups.
+"""Remove this project's sandbox from this machine, including its backups."""
 
-This works even if Pulumi's state is lost. The state and the keys are kept.
-
-Examples:
-    azure-swarm sweep
-"""
-
-from azure_swarm.cli.commands import Command, Scope, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import projects
 from azure_swarm.sandbox import sweep
 
-COMMAND = Command(Subject.MAINTAIN, scope=Scope.PROJECT)
+COMMAND = declarations.COMMANDS["sweep"]
 
 
 def run(project: projects.Project) -> int:

@@ -1,19 +1,15 @@
-"""Unlock the managers that have restarted with autolock.
-
-Examples:
-    azure-swarm unlock -s prod --cloud azure
-"""
+"""Unlock the managers that have restarted with autolock."""
 
 import getpass
 from collections.abc import Callable
 
-from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.membership import quorum, unlocking
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
-COMMAND = Command(Subject.MAINTAIN, announces_stack=True)
+COMMAND = declarations.COMMANDS["unlock"]
 
 
 def run(stack: Stack, ask: Callable[[str], str] = getpass.getpass) -> int:

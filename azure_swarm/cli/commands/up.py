@@ -1,23 +1,12 @@
-"""Create or update the stack, and show its status.
-
-Examples:
-    azure-swarm up
-    azure-swarm up -s prod --cloud azure
-    azure-swarm up --keep-images
-"""
+"""Create or update the stack, and show its status."""
 
 import dataclasses
 import time
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import (
-    IMAGE_OPTIONS,
-    Command,
-    Subject,
-    rotate_keys,
-    ssh_config,
-)
+from azure_swarm.cli import declarations
+from azure_swarm.cli.commands import rotate_keys, ssh_config
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.azure import dns_zone, operator_role, shortages
@@ -35,14 +24,7 @@ from azure_swarm.operate.stack import pulumi_cli, state, takeover
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import requests
 
-COMMAND = Command(
-    Subject.DEPLOY,
-    options=IMAGE_OPTIONS,
-    announces_stack=True,
-    needs_settings=True,
-    deploys=True,
-    needs_docker=True,
-)
+COMMAND = declarations.COMMANDS["up"]
 
 _ANSWER_SECONDS = 60.0
 # Part of azure-native's error message for a resource that already exists.
@@ -56,6 +38,9 @@ def run(
     keep_images: bool = False,
     pull: bool = False,
     build: bool = False,
+    application: str = "",
+    as_json: bool = False,
+    verbose: bool = False,
 ) -> int:
     """Deploy the current checkout to the stack.
 

@@ -1,17 +1,13 @@
-"""Print the applications' URLs.
-
-Examples:
-    azure-swarm url --json
-"""
+"""Print the applications' URLs."""
 
 import json
 
-from azure_swarm.cli.commands import JSON, Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.health import deployed
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.LOOK, options=[JSON])
+COMMAND = declarations.COMMANDS["url"]
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

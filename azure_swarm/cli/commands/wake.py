@@ -1,16 +1,12 @@
-"""Start the stopped hosts, and show the stack's status.
+"""Start the stopped hosts, and show the stack's status."""
 
-Examples:
-    azure-swarm wake -s test --cloud azure
-"""
-
-from azure_swarm.cli.commands import Command, Subject
+from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.health import deployed
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = Command(Subject.MAINTAIN, announces_stack=True)
+COMMAND = declarations.COMMANDS["wake"]
 
 # Longer than after `up`, because freshly booted hosts must first start their containers.
 _ANSWER_SECONDS = 300.0

@@ -197,7 +197,7 @@ def test_the_help_has_colour_on_a_terminal(variable, has_colour, monkeypatch, ca
 
 def test_a_command_refuses_the_options_of_others(capsys):
     with pytest.raises(SystemExit, match="2"):
-        command_line.main(["up", "--stack", "dev", "--host", "worker-0"])
+        command_line.main(["down", "--stack", "dev", "--host", "worker-0"])
 
     assert "unrecognized arguments: --host worker-0" in capsys.readouterr().err
 

@@ -144,18 +144,26 @@ def test_every_target_of_the_help_exists(checkout):
     assert done.returncode == 0, done.stderr
 
 
-def test_a_new_file_is_a_command_with_help_and_variables(checkout):
-    file = checkout.folder / "azure_swarm/cli/commands/drain_host.py"
-    file.write_text(
-        '"""Move all tasks away."""\n'
-        'COMMAND = Command(Subject.MAINTAIN, [Option("--grace", "seconds")])\n'
-    )
+def test_a_new_command_gets_no_target(checkout):
+    (checkout.folder / "azure_swarm/cli/commands/drain.py").touch()
+    with open(
+        checkout.folder / "azure_swarm/cli/declarations/maintain.py", "a"
+    ) as file:
+        file.write('COMMANDS["drain"] = Command(Subject.MAINTAIN, summary="Drain.")\n')
 
-    shown = offers.read_help(checkout.folder)
+    assert "drain" not in offers.read_help(checkout.folder)
+    assert "No rule to make target" in checkout.make("drain", LC_ALL="C").stderr
 
-    assert shown["drain-host"] == "Move all tasks away (GRACE=…)"
-    assert "did you mean GRACE?" in checkout.make("drain-host", "GRAEC=5").stderr
-    assert checkout.make("drain-host", "GRACE=5").returncode == 0
+
+@pytest.mark.parametrize("target", ["up", "preview"])
+def test_only_the_command_line_chooses_a_deployments_output(checkout, target):
+    checkout.make(target, JSON="1", VERBOSE="1", APPLICATION="blog")
+    checkout.make(target, "JSON=1", "VERBOSE=1", "APPLICATION=blog")
+
+    assert checkout.read_commands().splitlines() == [
+        f"{target} --stack dev --cloud sandbox",
+        f"{target} --application blog --json --verbose --stack dev --cloud sandbox",
+    ]
 
 
 def test_the_help_of_a_command_names_the_variables_of_its_options():

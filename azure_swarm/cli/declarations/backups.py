@@ -1,0 +1,52 @@
+"""Declares the commands that back up and restore volumes."""
+
+from azure_swarm.cli.schema import JSON, Command, Option, Subject
+
+COMMANDS = {
+    "backup": Command(
+        Subject.DATA,
+        summary="Back up the volumes by taking a snapshot of the data disk.",
+        examples=[
+            "backup",
+            "backup --keep 14 -s prod --cloud azure --yes",
+        ],
+        options=[
+            Option(
+                "--keep", "how many to keep of the backups that this command has taken"
+            ),
+            JSON,
+        ],
+        announces_stack=True,
+    ),
+    "backups": Command(
+        Subject.DATA,
+        summary="List the backups, which are snapshots of the data disk.",
+        examples=["backups -s prod --cloud azure"],
+        options=[JSON],
+    ),
+    "restore": Command(
+        Subject.DATA,
+        summary="Restore a volume from a backup.",
+        details="""
+            The volume's current data is kept on the data disk under another name. To
+            undo the restore, pass that name to `--from`. The command fails if a service
+            does not start again.
+        """,
+        examples=[
+            "restore shop_data",
+            "restore shop_data --from-volume shop_old",
+        ],
+        options=[
+            Option("--volume", "the volume, such as shop_data", is_positional=True),
+            Option(
+                "--from",
+                "a backup, or the folder that a restore kept; default: the newest backup",
+                parameter="source",
+            ),
+            Option(
+                "--from-volume", "the volume's name in the backup, if it was renamed"
+            ),
+        ],
+        announces_stack=True,
+    ),
+}
