@@ -2,19 +2,19 @@
 
 Seconds depend on the machine and its load, so each goal is the ratio of two figures
 that are measured together. A missed goal is reported, but is not a failure. A run of
-all measures writes docs/speed.md. The bench runs in its own sandboxes and removes them
-at the end.
+all benchmarks writes docs/speed.md, even if some of them fail. The benchmarks run in their
+own sandboxes, which are removed at the end.
 """
 
 import argparse
 import contextlib
 import os
 import pathlib
-import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Sequence
+import traceback
+from collections.abc import Iterator, Sequence
 
 from tests.bench import changes, commands, everyday, large, page
 from tests.bench.bench import Bench
@@ -44,45 +44,60 @@ _INTERRUPTED = 130
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Measure and print the ratios. The exit code is 1 if a measured command failed."""
+    """Measure and print the ratios. The exit code is 1 if a benchmark failed."""
     options = _make_parser().parse_args(arguments)
     commands.interrupt_once()
+    names = options.only or NAMES
+    conditions = page.describe_conditions()
     started = time.monotonic()
-    load = os.getloadavg()[0]
     try:
-        results = _measure(options.only or NAMES, options.runs, options.costly_runs)
-    except (
-        commands.BenchError,
-        AssertionError,
-        subprocess.CalledProcessError,
-    ) as error:
-        commands.log(f"bench: {error}")
-        return 1
+        results = _measure(names, options.runs, options.costly_runs)
     except KeyboardInterrupt:
         return _INTERRUPTED
 
-    run = page.describe_run(time.monotonic() - started, load)
+    measured = {result.name for result in results}
+    failed = [name for name in names if name not in measured]
+    run = f"{conditions} The run took {(time.monotonic() - started) / 60:.0f} minutes."
     make_text = page.make_json if options.json else page.make_text
-    print(make_text(run, results).rstrip())
-    if not options.only:
-        page.write(run, results)
-        commands.log(f"Wrote {page.PAGE} and {page.README}.")
-    return 0
+    print(make_text(run, results, failed).rstrip(), flush=True)
+    if results and not options.only:
+        page.write(run, results, failed=failed)
+        commands.log(f"Wrote {page.PAGE}.")
+    return 1 if failed else 0
 
 
 def _measure(names: Sequence[str], runs: int, costly_runs: int) -> list[Result]:
+    """Run the named benchmarks, and return the results of those that succeed."""
     results = []
     with (
+        _log_failure("The cleanup"),
         tempfile.TemporaryDirectory(prefix="azure-swarm-bench-") as folder,
         contextlib.ExitStack() as closing,
     ):
         prefix = f"azsw-bench-{os.getpid()}"
         bench = Bench(pathlib.Path(folder), prefix, runs, costly_runs, closing)
         for open_scene, measures in SCENES.items():
-            if chosen := [measures[name] for name in measures if name in names]:
-                with open_scene(bench) as scene:
-                    results += [each for measure in chosen for each in measure(scene)]
+            chosen = [name for name in measures if name in names]
+            if not chosen:
+                continue
+            subject = f"The setup or cleanup of {', '.join(chosen)}"
+            with _log_failure(subject), open_scene(bench) as scene:
+                for name in chosen:
+                    with _log_failure(f"Benchmark {name}"):
+                        rows = measures[name](scene)
+                        results += rows
+                        # The log keeps these figures if the run is interrupted later.
+                        commands.log(page.make_text(f"Measured {name}.", rows))
     return results
+
+
+@contextlib.contextmanager
+def _log_failure(subject: str) -> Iterator[None]:
+    """Log and suppress an error, so that the remaining benchmarks still run."""
+    try:
+        yield
+    except Exception:
+        commands.log(f"{subject} failed:\n{traceback.format_exc()}")
 
 
 def _make_parser() -> argparse.ArgumentParser:

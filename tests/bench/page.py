@@ -29,15 +29,18 @@ _HEAD = """\
 """
 
 
-def describe_run(seconds: float, load: float) -> str:
-    """Return the date, the hardware and the versions of a run that has just ended."""
+def describe_conditions() -> str:
+    """Return the commit, date, hardware and versions of a run that is about to start."""
+    git = ["git", "describe", "--always", "--exclude=*", "--dirty= with local changes"]
+    commit = subprocess.check_output(git, cwd=checkout.ROOT, text=True).strip()
+    load = os.getloadavg()[0]
     processors = pathlib.Path("/proc/cpuinfo").read_text()
     model = re.search(r"^model name\s*: (.*)", processors, re.MULTILINE)
     memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
     docker = environment.docker("version", "--format", "{{.Server.Version}}")
     pulumi = subprocess.check_output([pulumi_project.PULUMI, "version"], text=True)
     return (
-        f"One run on {datetime.date.today()}, which took {seconds / 60:.0f} minutes: "
+        f"One run of commit {commit} on {datetime.date.today()}: "
         f"{os.cpu_count()} cores ({model[1] if model else platform.machine()}), "
         f"{memory:.0f} GB of memory, a load of {load:.1f} at the start. "
         f"Pulumi {pulumi.strip().removeprefix('v')}, Docker {docker.strip()}, "
@@ -45,14 +48,15 @@ def describe_run(seconds: float, load: float) -> str:
     )
 
 
-def make_text(run: str, results: Sequence[Result]) -> str:
+def make_text(run: str, results: Sequence[Result], failed: Sequence[str] = ()) -> str:
     """Return a table, and below it the method and the spread of each row."""
     rows = "".join(map(_make_row, results))
+    rows += "".join(f"| `{name}` | | | failed | | **no** |\n" for name in failed)
     methods = "".join(map(_explain, results))
     return f"{_wrap(run)}\n{_HEAD}{rows}\n{methods}"
 
 
-def make_json(run: str, results: Sequence[Result]) -> str:
+def make_json(run: str, results: Sequence[Result], failed: Sequence[str] = ()) -> str:
     """Return the same as JSON."""
     rows = [
         {
@@ -62,22 +66,31 @@ def make_json(run: str, results: Sequence[Result]) -> str:
         }
         for result in results
     ]
-    answer = {"run": run, "processors": os.cpu_count(), "ratios": rows}
+    answer = {
+        "run": run,
+        "processors": os.cpu_count(),
+        "ratios": rows,
+        "failed": failed,
+    }
     return json.dumps(answer, indent=2)
 
 
 def write(
-    run: str, results: Sequence[Result], root: pathlib.Path = checkout.ROOT
+    run: str,
+    results: Sequence[Result],
+    root: pathlib.Path = checkout.ROOT,
+    failed: Sequence[str] = (),
 ) -> None:
     """Put the results of a whole run into the page, and one of them into the README."""
-    by_name = {result.name: result for result in results}
-    line = by_name["one-line"]
+    _replace(root / PAGE, _SECTION, f"{make_text(run, results, failed)}\n")
+    line = next((result for result in results if result.name == "one-line"), None)
+    if line is None:
+        return
     summary = (
         f"- A changed line is live after {line.a.median:.0f} s on two cores: "
         f"{line.value:.1f} times as long as `docker build`, `push` and `service update` "
         f"by hand ([speed]({PAGE}))."
     )
-    _replace(root / PAGE, _SECTION, f"{make_text(run, results)}\n")
     _replace(root / README, _SUMMARY, _wrap(summary, "  "))
 
 

@@ -1,5 +1,7 @@
 """How the bench writes its results into docs/speed.md and the README."""
 
+import contextlib
+import functools
 import shutil
 
 import pytest
@@ -48,6 +50,29 @@ def test_a_second_run_changes_only_the_results(root):
 
     assert _read(root) == first
     assert [text.count("\n#") for text in first] == headings
+
+
+def test_failed_benchmarks_do_not_lose_the_other_results(root, monkeypatch, capsys):
+    def fail(_scene):
+        raise ValueError("No host responds.")
+
+    scenes = {
+        fail: {"one-line": lambda _scene: _RESULTS[:1]},
+        contextlib.nullcontext: {"cp": fail, "memory": lambda _scene: _RESULTS[2:]},
+    }
+    monkeypatch.setattr(bench, "SCENES", scenes)
+    monkeypatch.setattr(bench, "NAMES", ["one-line", "cp", "memory"])
+    monkeypatch.setattr(bench.commands, "interrupt_once", lambda: None)
+    monkeypatch.setattr(page, "describe_conditions", lambda: "One run.")
+    monkeypatch.setattr(page, "write", functools.partial(page.write, root=root))
+
+    assert bench.main([]) == 1
+
+    speed, _ = _read(root)
+    assert "| `memory` | 280.0 MB | 400.0 MB | 0.70 | 1 | yes |\n" in speed
+    assert "| `one-line` | | | failed |" in speed
+    assert "| `cp` | | | failed |" in speed
+    assert capsys.readouterr().err.count("ValueError: No host responds.") == 2
 
 
 def test_the_page_has_a_row_for_every_goal():
