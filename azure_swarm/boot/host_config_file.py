@@ -43,13 +43,13 @@ KEYS = """
 UBUNTU_KEYS = "ansible drivers ubuntu_advantage ubuntu_pro wireguard"
 REFUSED_KEYS = {
     "each host has its own SSH identity": "ssh_deletekeys ssh_genkeytypes ssh_keys",
-    "the swarm knows a host by its name": (
+    "the swarm identifies a host by its name": (
         "create_hostname_file fqdn hostname prefer_fqdn_over_hostname preserve_hostname"
     ),
-    "Azure sets up the user that we log in as": "system_info user",
+    "Azure sets up the user that azure-swarm logs in as": "system_info user",
     "the host would stop while it joins the swarm": "power_state",
     "minimal images have no locales": "locale locale_configfile",
-    "our own cloud-config needs cloud-init's defaults": (
+    "azure-swarm's cloud-config needs cloud-init's defaults": (
         "cloud_config_modules cloud_final_modules cloud_init_modules launch-index "
         "merge_how merge_type output"
     ),
@@ -59,11 +59,11 @@ REFUSED_KEYS = {
     ),
 }
 _REFUSED_DAEMON_KEYS = {
-    "data-root": "our commands look for the swarm in /var/lib/docker",
-    "hosts": "the engine's unit names its socket",
-    "iptables": "the swarm and our firewall need the engine's rules",
-    "live-restore": "the engine refuses it in a swarm",
-    "metrics-addr": "the setting monitoring uses it",
+    "data-root": "azure-swarm expects the swarm's state in /var/lib/docker",
+    "hosts": "Docker's systemd unit already sets the socket",
+    "iptables": "the swarm and the host firewall need Docker's iptables rules",
+    "live-restore": "Docker does not support it in swarm mode",
+    "metrics-addr": "the 'monitoring' setting controls it",
     "userns-remap": "it breaks volumes and the host's network for services",
 }
 _DAEMON_TYPES = {
@@ -151,7 +151,7 @@ def _load(file: pathlib.Path) -> Any:
         raise FileError(f"the file cannot be read: {error.strerror}") from error
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 1
-        found = f"a mistake in line {line} or before it"
+        found = f"a syntax error in line {line} or before it"
         found += characters.explain_line(text, line)
         if error.problem_mark and text.startswith("\t", error.problem_mark.index):
             found = f"a tab in line {line}, where YAML needs spaces"
@@ -179,7 +179,7 @@ def _read_document(document: Any, is_debian: bool) -> host_config.HostConfig:
                 raise _refuse(f"{key}[{index}]", expected, _name_type(command))
     users = document.get("users", ["default"])
     if not isinstance(users, list) or "default" not in users:
-        expected = "a list with 'default', the user that we log in as"
+        expected = "a list with 'default', the user that azure-swarm logs in as"
         raise _refuse("users", expected, "none such")
 
     packages = {
@@ -222,16 +222,16 @@ def _read_document(document: Any, is_debian: bool) -> host_config.HostConfig:
 def _check_key(key: str, is_debian: bool) -> None:
     for reason, keys in REFUSED_KEYS.items():
         if key in keys.split():
-            raise FileError(f"{key} must be left out, since {reason}")
+            raise FileError(f"{key} must be omitted because {reason}")
     if key in UBUNTU_KEYS.split():
         if is_debian:
             raise FileError(
-                f"{key} must be left out, since Debian does not run its module; "
+                f"{key} must be omitted because Debian does not run its module; "
                 "use packages and runcmd"
             )
     elif key not in KEYS.split():
         similar = difflib.get_close_matches(key, KEYS.split(), n=1) or ["runcmd"]
-        expected = f"one of cloud-init's, such as {similar[0]}"
+        expected = f"a cloud-init key, such as {similar[0]}"
         raise _refuse("each key", expected, _show_key(key))
 
 
@@ -241,10 +241,10 @@ def _read_package(place: str, package: Any) -> str:
         package = "=".join(package)
     match = _PACKAGE.fullmatch(package) if isinstance(package, str) else None
     if match is None:
-        expected = "a package of apt, as name or name=version"
+        expected = "an apt package, as name or name=version"
         raise _refuse(place, expected, repr(package))
     if _ENGINE.fullmatch(match[1]):
-        expected = "no part of Docker's engine, which dockerVersion chooses"
+        expected = "a package other than Docker Engine, which dockerVersion selects"
         raise _refuse(place, expected, repr(package))
     return match[0]
 
@@ -259,7 +259,7 @@ def _read_entry(place: str, entry: Any) -> dict[str, Any]:
         file["content"] = base64.b64encode(file["content"]).decode()
     if "source" in file:
         raise FileError(
-            f"{place}.source must be left out, since cloud-init goes on if the download "
+            f"{place}.source must be omitted because cloud-init continues if the download "
             "fails; use content, or curl in runcmd"
         )
     for key, value in file.items():
@@ -325,18 +325,18 @@ def _read_path(place: str, given: str) -> str:
 def _read_daemon(place: str, file: dict[str, Any]) -> dict[str, Any]:
     """Return the keys of the user's daemon.json."""
     if "append" in file:
-        reason = "the content is merged with our daemon.json"
-        raise FileError(f"{place}.append must be left out, since {reason}")
+        reason = "the content is merged with azure-swarm's daemon.json"
+        raise FileError(f"{place}.append must be omitted because {reason}")
     try:
         daemon: dict[str, Any] = json.loads(host_config.decode(file))
     except ValueError as error:
-        found = f"a mistake in its line {getattr(error, 'lineno', 1)}"
+        found = f"a syntax error in its line {getattr(error, 'lineno', 1)}"
         raise _refuse(f"{place}.content", "JSON", found) from error
 
     _require_type(f"{place}.content", daemon, dict)
     for key, value in daemon.items():
         if reason := _REFUSED_DAEMON_KEYS.get(key, ""):
-            raise FileError(f"{key} in daemon.json must be left out, since {reason}")
+            raise FileError(f"{key} in daemon.json must be omitted because {reason}")
         if key in _DAEMON_TYPES:
             _require_type(f"{key} in daemon.json", value, _DAEMON_TYPES[key])
     for name, runtime in daemon.get("runtimes", {}).items():

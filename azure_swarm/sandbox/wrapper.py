@@ -220,8 +220,8 @@ def synchronize_file(project: pathlib.Path, name: str) -> None:
         yours = make_copy(private, changed, pulumis)
     elif last and pulumis not in (last, yours):
         print(
-            f"azure-swarm: {name} keeps your edit, "
-            "and not what pulumi changed meanwhile.",
+            f"azure-swarm: You and Pulumi changed {name} at the same time. "
+            "Your edit was kept, and Pulumi's change was discarded.",
             file=sys.stderr,
         )
 
@@ -285,9 +285,9 @@ def require_own_state(place: home.Home) -> None:
         program = hints.current().program
         opener = "sandbox/run" if program == hints.MAKE else f"{program} sandbox"
         sys.exit(
-            f"azure-swarm: PULUMI_BACKEND_URL must lead to the sandbox in {place.folder}; "
-            f"got '{url}', perhaps from your shell's own files: "
-            f"leave this shell, and run {opener} without a command."
+            f"azure-swarm: PULUMI_BACKEND_URL must point to the sandbox in {place.folder}; "
+            f"got '{url}'. Your shell's startup files may have changed it. "
+            f"Exit this shell, and run {opener} without a command."
         )
 
 

@@ -107,9 +107,9 @@ class Machine:
             "another zone": (zones[0], self.zone),
             "another availability set": (set_id.split("/")[-1], self.availability_set),
             "another image": (image, self.image.reference),
-            "a disk of another size": (disk_gib, self.disk_gib),
-            "a disk of another type": (disk_type, planned.host_disk_type),
-            "other encryption": (encrypted, planned.encryption_at_host),
+            "another OS disk size": (disk_gib, self.disk_gib),
+            "another OS disk type": (disk_type, planned.host_disk_type),
+            "a change of encryptionAtHost": (encrypted, planned.encryption_at_host),
             "another version of Docker": (host.docker_version, planned.docker_version),
         }
         # Compare case-insensitively, because Azure returns some ids in uppercase.

@@ -14,7 +14,7 @@ _STORAGE = {"storage": "true"}
 _MOST_WORKERS = 1000
 _OWN_LABEL = validators.matches(
     r"(?!storage\Z|azure-swarm\.).*",
-    "a label other than 'storage' and 'azure-swarm.…', which follow storageHost",
+    "a label other than 'storage' and 'azure-swarm.…', which storageHost controls",
 )
 _Labels = dict[
     Annotated[str, validators.label, _OWN_LABEL],
@@ -109,12 +109,12 @@ class PlanOptions(inputs.Options):
         else:
             count = len(self.zones)
             places = "zones"
-            fix = "add a third one to zones"
+            fix = "add the third zone to the 'zones' setting"
         if self.managers > 1 and count == 2:
             yield (
                 f"Most of the {self.managers} managers are in one of two {places}. "
-                "If that one fails, the swarm has no quorum and cannot be changed; "
-                f"if the region has three {places}, {fix}."
+                "If it fails, the swarm loses its quorum and cannot be changed. "
+                f"If the region has three {places}, {fix}."
             )
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
@@ -137,7 +137,7 @@ class PlanOptions(inputs.Options):
                 yield inputs.Conflict(f"drained_hosts[{index}]", known, name)
         if idle := plans.list_idle_entries(hosts):
             expected = (
-                f"a list without at least one of {', '.join(idle)}, "
+                f"a list that omits at least one of {', '.join(idle)}, "
                 "since they receive traffic"
             )
             yield inputs.Conflict("drained_hosts", expected, list(self.drained_hosts))

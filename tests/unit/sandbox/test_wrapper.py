@@ -186,7 +186,8 @@ def test_an_edit_wins_over_what_pulumi_changed_meanwhile(wrapper, tmp_path, caps
 
     assert file.read_text() == "config: {a: 2}\n"
     assert (
-        "Pulumi.dev.yaml keeps your edit, and not what pulumi changed meanwhile."
+        "You and Pulumi changed Pulumi.dev.yaml at the same time. "
+        "Your edit was kept, and Pulumi's change was discarded."
         in capsys.readouterr().err
     )
 
@@ -434,7 +435,7 @@ def test_a_state_that_the_users_shell_has_chosen_is_refused(
 
     with pytest.raises(
         SystemExit,
-        match=f"must lead to the sandbox in {tmp_path}/home; got '{url}'",
+        match=f"must point to the sandbox in {tmp_path}/home; got '{url}'",
     ):
         wrapper.main()
     assert not (tmp_path / "called").exists()

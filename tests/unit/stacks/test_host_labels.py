@@ -31,4 +31,6 @@ def test_labels_of_an_unknown_host_are_refused():
 def test_the_labels_that_follow_the_disk_are_refused(label):
     config = environments.make_config("dev", hostLabels={"worker-0": {label: "true"}})
 
-    assert "which follow storageHost" in environments.refusal_of_settings("dev", config)
+    assert "which storageHost controls" in environments.refusal_of_settings(
+        "dev", config
+    )

@@ -12,13 +12,13 @@ _SETS = {"zones": [], "availabilitySets": True}
     [
         (
             {"zones": ["1", "2"]},
-            "if the region has three zones, add a third one to zones.",
+            "If the region has three zones, add the third zone to the 'zones' setting.",
         ),
         (
             {"zones": ["1", "2"], "managers": 5},
-            "if the region has three zones, add a third one to zones.",
+            "If the region has three zones, add the third zone to the 'zones' setting.",
         ),
-        (_SETS, "if the region has three fault domains, set faultDomains to 3."),
+        (_SETS, "If the region has three fault domains, set faultDomains to 3."),
     ],
 )
 def test_managers_in_two_places_are_a_risk(changes, fix):

@@ -170,7 +170,7 @@ def test_every_setting_has_a_type_a_description_and_a_default(key):
         (
             "drainedHosts",
             ["worker-0", "worker-1"],
-            "drainedHosts must be a list without at least one of worker-0, worker-1, "
+            "drainedHosts must be a list that omits at least one of worker-0, worker-1, "
             "since they receive traffic; "
             "got ['worker-0', 'worker-1'].",
         ),
