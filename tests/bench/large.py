@@ -9,10 +9,10 @@ import functools
 import itertools
 import json
 import os
-import re
 from collections.abc import Iterator
 from unittest import mock
 
+from azure_swarm.engine_api import Service
 from azure_swarm.sandbox import home
 from tests.bench import commands
 from tests.bench.bench import Bench
@@ -97,6 +97,18 @@ class Stack:
         text = f"FROM debian:trixie-slim\nENV VERSION={next(_versions)}\n"
         (self._folder / "Dockerfile").write_text(text)
 
+    def get_image(self) -> str:
+        """Return the image that the built service has on the swarm."""
+        specs = self._machines.swarm.objects.list_specs()
+        (web,) = [spec for spec in specs if spec["Name"] == "many_web"]
+        return Service(web).image
+
+    def count_resources(self) -> int:
+        """Return the number of resources in the Pulumi state."""
+        place = home.find_home(self._variables, self._user.repository)
+        file = place.folder / f"state/.pulumi/stacks/notes/{self._name}.json"
+        return len(json.loads(file.read_text())["checkpoint"]["latest"]["resources"])
+
     def run(self, word: str, **variables: str) -> commands.Run:
         """Run a command on the stack."""
         with self._open_world() as opened:
@@ -143,9 +155,10 @@ def measure_one_line(scene: Scene) -> list[Result]:
     commands.log("Measuring: a changed line in both")
     seconds = {stack: [] for stack in stacks}
     for stack in stacks * scene.bench.costly_runs:
+        image = stack.get_image()
         stack.change_line()
         done = stack.run("up")
-        assert re.search(r"^updated .* many_web", done.output, re.MULTILINE)
+        assert stack.get_image() != image, done.output
         seconds[stack].append(done.seconds)
 
     large, small = [
@@ -177,7 +190,7 @@ def measure_preview(scene: Scene) -> list[Result]:
 
 
 def _weigh(stack: Stack, preview: commands.Run) -> Figure:
-    (resources,) = map(int, re.findall(r"(\d+) unchanged", preview.output))
+    resources = stack.count_resources()
     what = (
         f"the largest process of a preview, for 1,000 of the {resources:,} "
         f"resources of {stack.size}"
