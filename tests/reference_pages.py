@@ -14,7 +14,8 @@ _COMMANDS = """\
 # Commands
 
 `make goldens` writes this page from `azure-swarm COMMAND --help`. A command that works on a deployed
-stack also takes these options, the last only if it changes something:
+stack also takes these options, before or after its name: `azure-swarm -s prod status`. Only commands
+that change something accept `--yes`.
 """
 _RESOURCES = """\
 # Resources of the swarm provider
@@ -57,7 +58,8 @@ def _list_options(options) -> str:
             written = option.flag
         elif option.is_positional:
             written = option.variable
-        rows.append([f"`{written}`", option.help])
+        short = f"`{option.short}`, " if option.short else ""
+        rows.append([f"{short}`{written}`", option.help])
     return _make_table(["option", "meaning"], rows)
 
 

@@ -4,6 +4,8 @@ import os
 import pathlib
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[1]
+# Scheduled jobs run `make backup KEEP=14` without a terminal, so it must not prompt.
+CONFIRMED_COMMANDS = ("backup",)
 
 
 def find_project() -> pathlib.Path:

@@ -80,5 +80,9 @@ if __name__ == "__main__":
             launcher.refuse_unsupported_sandbox(arguments)
         except operate.ToolError as error:
             sys.exit(terminal.report(error, as_json="--json" in arguments))
-        caller = main.Caller(hints.MAKE, folder=tools.find_project())
+        caller = main.Caller(
+            hints.MAKE,
+            folder=tools.find_project(),
+            confirmed_commands=tools.CONFIRMED_COMMANDS,
+        )
         sys.exit(main.main(arguments, caller))

@@ -31,6 +31,7 @@ CALLER = main.Caller(
     hint_program=hints.MAKE,
     folder=tools.find_project(),
     choose_cloud=choose_cloud,
+    confirmed_commands=tools.CONFIRMED_COMMANDS,
 )
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@ import sys
 from collections.abc import Sequence
 
 from azure_swarm import hints, operate
+from azure_swarm.cli import global_options
 from azure_swarm.operate import terminal
 
 _CALLED_AS = "AZURE_SWARM_CALLED_AS"
@@ -28,7 +29,9 @@ def main(program: str = hints.SCRIPT) -> int:
             refuse_unsupported_sandbox(arguments)
             _hand_over(program, arguments)
     except (operate.ToolError, OSError) as error:
-        return terminal.report(error, as_json="--json" in arguments)
+        return terminal.report(
+            error, as_json="--json" in arguments or "-j" in arguments
+        )
     except KeyboardInterrupt:
         return 130
 
@@ -55,17 +58,16 @@ def _needs_sandbox(arguments: Sequence[str]) -> bool:
     """
     from azure_swarm.cli import commands
 
-    name, *words = arguments or [""]
+    options, rest = global_options.split(arguments)
+    name, *words = rest or [""]
     if "--" in words:
         words = words[: words.index("--")]
     if name not in commands.list_names() or not _QUICK.isdisjoint([name, *words[:1]]):
         return False
     if name in ("sandbox", "sweep"):
         return True
-    is_on_azure = "--cloud=azure" in words or (
-        "--cloud",
-        "azure",
-    ) in itertools.pairwise(words)
+    pairs = ["=".join(pair) for pair in itertools.pairwise(words)]
+    is_on_azure = "--cloud=azure" in [*options, *words, *pairs]
     _, command = commands.describe(name)
     return command.scope is commands.Scope.STACK and not is_on_azure
 
@@ -84,8 +86,9 @@ def _hand_over(program: str, arguments: Sequence[str]) -> None:
         # Commands that need a project report this error later.
         environment = None
 
-    if environment and arguments[:1] != ["init"]:
-        is_quick = not arguments or not _QUICK.isdisjoint(arguments[:2])
+    _, words = global_options.split(arguments)
+    if environment and words[:1] != ["init"]:
+        is_quick = not words or not _QUICK.isdisjoint(words[:2])
         is_new = not is_quick and pins.install(project, environment)
         package = pins.find_other_package(project, environment)
         if package or is_new:
@@ -97,5 +100,6 @@ def _hand_over(program: str, arguments: Sequence[str]) -> None:
     if not python and not sys.flags.utf8_mode and locale.getencoding() != "UTF-8":
         os.execve(sys.executable, sys.orig_argv, variables)
     if python:
+        arguments = global_options.put_command_first(arguments)
         # With -P, the application's modules cannot shadow azure-swarm's.
         os.execve(python, [python, "-P", "-m", "azure_swarm", *arguments], variables)

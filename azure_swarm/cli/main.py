@@ -15,7 +15,7 @@ from typing import Any
 
 import azure_swarm
 from azure_swarm import hints, operate
-from azure_swarm.cli import commands, parsing
+from azure_swarm.cli import commands, global_options, parsing
 from azure_swarm.operate import terminal
 
 
@@ -35,6 +35,8 @@ class Caller:
     """Maps each accepted command word to a command name; by default all commands are accepted."""
     choose_cloud: Callable[[commands.Command], str] = lambda _command: ""
     """Returns the cloud to use when `--cloud` is omitted, or an empty string for the default."""
+    confirmed_commands: Sequence[str] = ()
+    """The commands that always run as if `--yes` was given."""
 
 
 def main(arguments: Sequence[str], caller: Caller) -> int:
@@ -45,7 +47,10 @@ def main(arguments: Sequence[str], caller: Caller) -> int:
     as 130 for Ctrl-C.
     """
     names = caller.names or {name: name for name in commands.list_names()}
-    word, *rest = arguments or ["--help"]
+    leading, words = global_options.split(arguments)
+    if leading and not words:
+        return _reject(f"A command must follow '{' '.join(arguments)}'.")
+    word, *rest = words or ["--help"]
     if word == "help":
         word, *rest = [*rest[:1], "--help"]
     if word in ("-h", "--help"):
@@ -55,12 +60,11 @@ def main(arguments: Sequence[str], caller: Caller) -> int:
         print(f"azure-swarm {azure_swarm.__version__}{_describe_origin()}")
         return 0
     if word not in names:
-        terminal.log(
-            f"azure-swarm: {parsing.explain_unknown(caller.program, word, names)}"
-        )
-        return 2
+        return _reject(parsing.explain_unknown(caller.program, word, names))
+    if flags := global_options.list_unsupported(names[word], leading):
+        return _reject(f"{flags[0]} cannot be used before the command '{word}'.")
 
-    options = parsing.parse(caller.program, word, names[word], rest)
+    options = parsing.parse(caller.program, word, names[word], [*leading, *rest])
 
     from azure_swarm.arm.catalogue import UncoveredTypeError
     from azure_swarm.providers.kit import ResourceError
@@ -87,6 +91,12 @@ def main(arguments: Sequence[str], caller: Caller) -> int:
         return 130
 
 
+def _reject(message: str) -> int:
+    """Print a usage error, and return its exit code."""
+    terminal.log(f"azure-swarm: {message}")
+    return 2
+
+
 def _run(name: str, options: dict[str, Any], caller: Caller) -> int:
     from azure_swarm.operate import projects
 
@@ -103,6 +113,8 @@ def _run(name: str, options: dict[str, Any], caller: Caller) -> int:
     from azure_swarm.cli import running
 
     options["cloud"] = options["cloud"] or caller.choose_cloud(command)
+    if name in caller.confirmed_commands:
+        options["yes"] = True
     return running.run(name, project, options)
 
 

@@ -8,19 +8,24 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from azure_swarm.cli import commands
+from azure_swarm.cli import commands, declarations
 
 # These commands are listed first in their section of the help.
 _FIRST = ("init", "up", "status")
+# Later options made abbreviations of these flags ambiguous, such as `up --a`. Scripts may
+# use those abbreviations, so these flags take precedence.
+_PREFERRED_FLAGS = ("--admit", "--cloud", "--from", "--pin", "--stack")
 _HEAD = """\
-usage: {program} COMMAND [-s STACK] [--cloud azure] [OPTIONS]
+usage: {program} [-s STACK] [--cloud azure] COMMAND [OPTIONS]
 
 Deploy and operate virtual machines, a Docker swarm, a registry and your containers.
-Commands work on the stack dev in the sandbox, on this machine, unless you name another.
+By default, commands use the stack dev in the sandbox on this machine.
 """
 _FOOT = """\
-  -h, --help   show this help; '{program} COMMAND --help' has more
+  -h, --help   show this help; '{program} COMMAND --help' explains a command
   --version    show the version
+
+  -s, --cloud, --cluster, --admit and -y may come before or after the command.
 """
 _EXAMPLES = """\
   {program} init --location swedencentral
@@ -50,8 +55,8 @@ def summarize(names: Mapping[str, str]) -> list[tuple[str, str, commands.Command
     """List each command's name, one-line summary and declaration, in the order of the help."""
     rows = []
     for word in sorted(names, key=lambda word: word not in _FIRST):
-        docstring, command = commands.describe(names[word])
-        rows.append((word, docstring.partition("\n")[0].removesuffix("."), command))
+        command = declarations.COMMANDS[names[word]]
+        rows.append((word, command.summary.removesuffix("."), command))
     subjects = list(commands.Subject)
     return sorted(rows, key=lambda row: subjects.index(row[2].subject))
 
@@ -65,10 +70,14 @@ def _emphasize(heading: str) -> str:
 
 def explain_unknown(program: str, word: str, names: Mapping[str, str]) -> str:
     """Return the error message for an unknown command, suggesting a close match if there is one."""
-    sentence = f"The first word must be a command; got '{word}'"
+    if word.startswith("-"):
+        return (
+            f"Expected a command; got '{word}'. Only -s STACK, --cloud CLOUD, "
+            "--cluster CLUSTER, --admit IP and -y may come before the command."
+        )
     if guesses := difflib.get_close_matches(word, names, n=1):
-        return f"{sentence}: did you mean {guesses[0]}?"
-    return f"{sentence}: '{program} --help' lists them."
+        return f"Unknown command '{word}'. Did you mean {guesses[0]}?"
+    return f"Unknown command '{word}'. Run '{program} --help' to list the commands."
 
 
 def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str, Any]:
@@ -76,15 +85,14 @@ def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str,
 
     Exit the process on `--help` or a usage error.
     """
-    docstring, command = commands.describe(name)
-    description, _, examples = docstring.partition("\n\nExamples:")
-    examples = examples.replace("    azure-swarm", f"  {program}")
+    command = declarations.COMMANDS[name]
+    examples = "".join(f"\n  {program} {example}" for example in command.examples)
     # A command that wraps another program forwards `--help` unless it is the first argument.
     hands_on = command.words and not command.options
     parser = argparse.ArgumentParser(
         prog=f"{program} {word}",
         usage=f"%(prog)s [OPTIONS] {command.words}" if command.words else None,
-        description=description,
+        description=command.description,
         epilog=f"examples:{examples}",
         formatter_class=argparse.RawDescriptionHelpFormatter,
         allow_abbrev=not command.words,
@@ -99,7 +107,8 @@ def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str,
         found, words = parser.parse_known_args(arguments[:end])
         return {**vars(found), "words": words + rest}
 
-    found, unknown = parser.parse_known_intermixed_args(arguments[:end])
+    expanded = [_expand_abbreviation(argument, command) for argument in arguments[:end]]
+    found, unknown = parser.parse_known_intermixed_args(expanded)
     options = vars(found)
     if "cmd" not in options:
         unknown += rest
@@ -114,3 +123,14 @@ def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str,
         # A single argument is treated as a shell command line, as in `-- 'ls | wc'`.
         options["cmd"] = words[0] if len(words) == 1 else shlex.join(words)
     return options
+
+
+def _expand_abbreviation(argument: str, command: commands.Command) -> str:
+    """Spell out an abbreviation of a preferred flag. Return other arguments unchanged."""
+    prefix, equals, value = argument.partition("=")
+    if not prefix.startswith("--"):
+        return argument
+    for option in command.list_options():
+        if option.flag in _PREFERRED_FLAGS and option.flag.startswith(prefix):
+            return f"{option.flag}{equals}{value}"
+    return argument

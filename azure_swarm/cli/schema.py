@@ -38,7 +38,7 @@ class Option:
     parameter: str | None = None
     """The name of the `run` function's parameter, if it differs from the flag's name."""
     is_positional: bool = False
-    """Whether the value may also be given positionally, as in `ssh worker-0`."""
+    """Whether the value is positional, as in `ssh worker-0`. The flag is then a hidden alias."""
     short: str = ""
     """The flag's one-letter form, such as `-s`."""
 
@@ -55,7 +55,7 @@ class Option:
             dest=parameter,
             default=self.default,
             metavar=self.variable,
-            help=f"the same as {self.variable}" if self.is_positional else self.help,
+            help=argparse.SUPPRESS if self.is_positional else self.help,
         )
         if self.is_positional:
             parser.add_argument(
@@ -95,8 +95,13 @@ class Repeated(Option):
         )
 
 
-JSON = Switch("--json", "print the result, or an error, as JSON", parameter="as_json")
-PLAN = Switch("--json", "only print the plan, as JSON", parameter="as_json")
+JSON = Switch(
+    "--json",
+    "print the result, or an error, as JSON",
+    parameter="as_json",
+    short="-j",
+)
+PLAN = Switch("--json", "only print the plan, as JSON", parameter="as_json", short="-j")
 IMAGE_OPTIONS = (
     Switch("--keep-images", "keep the running images, and build nothing"),
     Switch("--pull", "update each image tag to its current digest"),
@@ -111,7 +116,7 @@ STACK = Option(
 _CLOUD = Option("--cloud", "sandbox, which is the default, or azure")
 _CLUSTER = Option("--cluster", "one of the clusters, if the stack has several")
 _ADMIT = Option("--admit", "let in this public address of yours, for this run only")
-_YES = Switch("--yes", "answer every question with yes")
+_YES = Switch("--yes", "answer every question with yes", short="-y")
 
 
 @dataclasses.dataclass(frozen=True)

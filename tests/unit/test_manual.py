@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 import yaml
 
-from azure_swarm.cli import commands, parsing
+from azure_swarm.cli import commands, global_options, parsing
 from tests import checkout, manual, reference_pages
 from tests.day_two import runbooks
 from tests.upgrade import offers
@@ -155,7 +155,8 @@ def test_the_makefile_has_every_command():
 @pytest.mark.parametrize("page", manual.PAGES)
 def test_every_command_has_these_options_and_settings(page):
     settings = _read_config("Pulumi.yaml")
-    for name, *words in list_printed(page, "azure-swarm"):
+    for arguments in list_printed(page, "azure-swarm"):
+        name, *words = global_options.put_command_first(arguments)
         if name not in ("--help", "COMMAND"):
             assert name in commands.list_names()
             parsing.parse("azure-swarm", name, name, words)

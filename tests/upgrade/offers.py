@@ -103,6 +103,10 @@ def _read_usage(*words: str) -> Iterator[tuple[tuple[str, ...], list[str]]]:
     text = output.getvalue()
     options = re.findall(r"^  (?:-\w, )?(--[a-z][a-z-]+)", text, re.MULTILINE)
     subcommands = re.findall(r"^    ([a-z][a-z-]+)(?:  |$)", text, re.MULTILINE)
+    if words[0] == "tools.operate" and words[1:] and words[-1] in commands.list_names():
+        # The help does not show the flags of positional options.
+        declared = commands.load(words[-1]).COMMAND.options
+        options += [option.flag for option in declared if option.is_positional]
     yield words, sorted({*options, *subcommands})
     for subcommand in subcommands:
         yield from _read_usage(*words, subcommand)

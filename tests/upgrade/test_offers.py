@@ -5,6 +5,7 @@ import pathlib
 
 import pytest
 
+from azure_swarm.cli import commands, parsing
 from azure_swarm.compose import reference
 from tests.unit import test_programs
 from tests.upgrade import offers, project, releases, signatures
@@ -83,6 +84,33 @@ def test_commands_have_their_options(release):
         for command in offered
         for option in set(offered[command]) - set(found.get(command, ()))
     ] == []
+
+
+def list_abbreviations(release):
+    """Yield each command, flag, and prefix that identified the flag in a release."""
+    offered = json.loads((releases.FOLDER / release / "options.json").read_text())
+    for name in commands.list_names():
+        # Commands that pass arguments on do not accept abbreviations.
+        if commands.describe(name)[1].words:
+            continue
+        flags = offered.get(f"tools.operate {name}", [])
+        for flag in sorted({*flags} - {"--help"}):
+            for length in range(len("--x"), len(flag)):
+                if sum(other.startswith(flag[:length]) for other in flags) == 1:
+                    yield name, flag, flag[:length]
+
+
+def test_abbreviated_options_keep_their_meaning(release):
+    abbreviations = list(list_abbreviations(release))
+
+    assert abbreviations
+    for name, flag, prefix in abbreviations:
+        options = {
+            each.flag: each for each in commands.describe(name)[1].list_options()
+        }
+        value = [] if isinstance(options[flag], commands.Switch) else ["value"]
+        expected = parsing.parse("azure-swarm", name, name, [flag, *value])
+        assert parsing.parse("azure-swarm", name, name, [prefix, *value]) == expected
 
 
 def test_components_and_resources_have_their_fields(files):

@@ -4,7 +4,7 @@ import contextlib
 import re
 import sys
 
-from azure_swarm import hints, operate
+from azure_swarm import operate
 from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
@@ -23,8 +23,7 @@ def run(stack: Stack, keep: str, as_json: bool) -> int:
     _report_omissions(stack)
     disk_id = backups.require_disk(stack.public)["diskId"]
 
-    # Do not prompt under make: scheduled jobs rely on running it without a terminal.
-    if limit and stack.hints.program != hints.MAKE:
+    if limit:
         question = f"Take a backup, and delete all but the newest {limit}?"
         # Prompt on stderr, because stdout may be JSON.
         with contextlib.redirect_stdout(sys.stderr):

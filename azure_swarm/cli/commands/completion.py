@@ -9,11 +9,12 @@ import sys
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli import commands, declarations
+from azure_swarm.cli import commands, declarations, global_options
 from azure_swarm.operate import projects
 
 COMMAND = declarations.COMMANDS["completion"]
 
+_CLOUDS = ("sandbox", "azure")
 # The scripts call azure-swarm for every completion, so they never become outdated.
 _SCRIPTS = {
     "bash": """\
@@ -48,23 +49,40 @@ def run(shell: str, line: str) -> int:
 
 def _list_next(before: Sequence[str], typed: str) -> list[str]:
     """List the completion candidates that may follow the words already typed."""
-    names = commands.list_names()
-    if not before or before[0] not in names:
-        return [] if before else [*names, "--help", "--version"]
+    _, words = global_options.split(before)
+    if not words or words[0] not in commands.list_names():
+        return _list_before_command(words)
 
-    name = before[0]
+    name = words[0]
     options = commands.describe(name)[1].list_options()
     flags = [option.flag for option in options]
     flag = "--stack" if before[-1] == "-s" else before[-1]
     if flag in ("--stack", "--from") and name not in ("cp", "restore"):
         return projects.find(pathlib.Path.cwd()).list_stacks()
     if flag == "--cloud":
-        return ["sandbox", "azure"]
+        return list(_CLOUDS)
     if flag in ("--host", "--service"):
         return _ask_names(flag, before)
     if flags[:1] in (["--host"], ["--service"]) and not typed.startswith("-"):
         return [*_ask_names(flags[0], before), *flags]
     return flags
+
+
+def _list_before_command(words: Sequence[str]) -> list[str]:
+    """List the candidates for a command line that does not name a command yet."""
+    match words:
+        case []:
+            return [
+                *commands.list_names(),
+                *global_options.FLAGS,
+                "--help",
+                "--version",
+            ]
+        case ["-s" | "--stack"]:
+            return projects.find(pathlib.Path.cwd()).list_stacks()
+        case ["--cloud"]:
+            return list(_CLOUDS)
+    return []
 
 
 def _ask_names(flag: str, before: Sequence[str]) -> list[str]:

@@ -74,7 +74,11 @@ COMMANDS = {
             Option(
                 "--name", "the file to import, or the entry's name", is_positional=True
             ),
-            Option("--file", "the env file of the compose files, if they use several"),
+            Option(
+                "--file",
+                "the env file of the compose files, if they use several",
+                short="-f",
+            ),
             JSON,
         ],
         announces_stack=True,

@@ -44,8 +44,12 @@ COMMANDS = {
         options=[
             SERVICE,
             Option("--since", "how old the output may be, such as 10m"),
-            Option("--tail", "show only this many of the latest lines, such as 100"),
-            Switch("--follow", "continue with what is written next"),
+            Option(
+                "--tail",
+                "show only this many of the latest lines, such as 100",
+                short="-n",
+            ),
+            Switch("--follow", "continue with what is written next", short="-f"),
             JSON,
         ],
     ),
@@ -74,7 +78,7 @@ COMMANDS = {
             "status --watch",
             "status -s prod --cloud azure --json",
         ],
-        options=[JSON, Switch("--watch", "refresh in place, until Ctrl-C")],
+        options=[JSON, Switch("--watch", "refresh in place, until Ctrl-C", short="-w")],
     ),
     "url": Command(
         Subject.LOOK,

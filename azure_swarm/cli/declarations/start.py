@@ -30,7 +30,12 @@ COMMANDS = {
         examples=["ci setup"],
         options=[
             Option("--action", "setup, or a step of the workflow", is_positional=True),
-            Switch("--yes", "set up without asking for confirmation", parameter="yes"),
+            Switch(
+                "--yes",
+                "set up without asking for confirmation",
+                parameter="yes",
+                short="-y",
+            ),
         ],
         scope=Scope.PROJECT,
     ),

@@ -4,6 +4,7 @@ import inspect
 import json
 import os
 import re
+import runpy
 import shlex
 import subprocess
 import sys
@@ -11,7 +12,7 @@ import sys
 import pytest
 
 from azure_swarm import operate
-from azure_swarm.cli import commands
+from azure_swarm.cli import commands, main
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.swarm.transport import absence
@@ -20,6 +21,7 @@ from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.commands.test_commands import make_pulumi
 from tests.unit.operate.hosts import test_power
 from tools import make
+from tools import operate as legacy
 
 
 @pytest.fixture(autouse=True)
@@ -106,6 +108,15 @@ def test_the_examples_of_a_command_are_command_lines(name, calls):
     [
         ("logs web", {"service": "web"}),
         ("logs --service web", {"service": "web"}),
+        ("logs -fn 5 web", {"service": "web", "follow": True, "tail": "5"}),
+        ("status -w", {"watch": True}),
+        ("up blog -y -v", {"application": "blog", "verbose": True}),
+        ("url -j", {"as_json": True}),
+        ("-y ci setup", {"action": "setup", "yes": True}),
+        ("-s prod cost workers=5", {"stack": "prod", "words": ["workers=5"]}),
+        ("-s test run web -- ls -s", {"service": "web", "words": ["--", "ls", "-s"]}),
+        ("-s test pulumi up -y", {"words": ["up", "-y"]}),
+        ("ssh worker-0 -- ls --a", {"cmd": "ls --a"}),
         ("forward db -s test 5432", {"service": "db", "port": "5432"}),
         ("exec web -s test -- ls -s 'a b'", {"service": "web", "cmd": "ls -s 'a b'"}),
         ("ssh worker-0 -- 'ls | wc'", {"host": "worker-0", "cmd": "ls | wc"}),
@@ -122,10 +133,75 @@ def test_words_become_options(line, expected, calls):
 
 
 @pytest.mark.parametrize(
+    "line",
+    [
+        "-s prod --cloud azure --cluster east status",
+        "--stack=prod --cluster east status --cloud azure",
+        "-s test --cloud=azure status -s prod --cluster east",
+    ],
+)
+def test_global_options_may_precede_the_command(line, calls):
+    assert command_line.main(line.split()) == 0
+
+    stack = calls[0]["stack"]
+    assert (stack.name, stack.cloud.name, stack.cluster) == ("prod", "azure", "east")
+
+
+@pytest.mark.parametrize(
+    ("line", "caller", "is_confirmed"),
+    [
+        ("backup", None, False),
+        ("backup -y", None, True),
+        ("-y backup", None, True),
+        ("backup", legacy.CALLER, True),
+        ("sleep", legacy.CALLER, False),
+    ],
+)
+def test_only_yes_and_legacy_backups_skip_the_prompt(
+    line, caller, is_confirmed, monkeypatch
+):
+    def run(stack, **_options):
+        return 0 if stack.cloud.confirm("Continue?") else 1
+
+    monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
+    monkeypatch.setattr("builtins.input", lambda _prompt: "no")
+    monkeypatch.setattr(commands.load("backup"), "run", run)
+    monkeypatch.setattr(commands.load("sleep"), "run", run)
+
+    code = command_line.main([*line.split(), "--cloud", "azure"], caller=caller)
+
+    assert code == (0 if is_confirmed else 1)
+
+
+@pytest.mark.filterwarnings("ignore:.*found in sys.modules")
+def test_make_does_not_prompt_before_a_backup(monkeypatch):
+    callers = []
+    monkeypatch.setattr(sys, "argv", ["make", "backup"])
+    monkeypatch.setattr(main, "main", lambda _words, caller: callers.append(caller))
+
+    with pytest.raises(SystemExit):
+        runpy.run_module("tools.make", run_name="__main__")
+
+    assert callers[0].confirmed_commands == ("backup",)
+
+
+def test_the_help_hides_the_flag_of_a_positional_option(capsys):
+    with pytest.raises(SystemExit, match="0"):
+        command_line.main(["branch", "--help"])
+
+    text = capsys.readouterr().out
+    assert "[ACTION]" in text
+    assert "--action" not in text
+
+
+@pytest.mark.parametrize(
     ("line", "code", "sentence"),
     [
-        ("staus", 2, "The first word must be a command; got 'staus': did you mean status?"),
-        ("-s prod up", 2, "The first word must be a command; got '-s': 'azure-swarm --help' lists them."),
+        ("staus", 2, "Unknown command 'staus'. Did you mean status?"),
+        ("-s prod xyz", 2, "Unknown command 'xyz'. Run 'azure-swarm --help' to list the commands."),
+        ("--json status", 2, "Expected a command; got '--json'. Only -s STACK, --cloud CLOUD, --cluster CLUSTER, --admit IP and -y may come before the command."),
+        ("-s status", 2, "A command must follow '-s status'."),
+        ("-s prod sandbox ls", 2, "--stack cannot be used before the command 'sandbox'."),
         ("up --cloud aws", 1, "--cloud must be sandbox or azure; got 'aws'."),
         ("up -s ..", 1, "-s must be a name, such as prod; got '..'."),
         ("up -s acme/prod", 1, "-s must be a name, such as prod; choose its organization with 'pulumi org set-default'; got 'acme/prod'."),

@@ -84,6 +84,10 @@ def variables(tmp_path_factory):
         ("azure-swarm status --cloud ", ["sandbox", "azure"]),
         ("azure-swarm ssh -s test --cloud azure --host m", ["manager-0"]),
         ("azure-swarm logs -s test --cloud azure shop_w", ["shop_web"]),
+        ("azure-swarm -s p", ["prod"]),
+        ("azure-swarm -y --cloud a", ["azure"]),
+        ("azure-swarm -s prod st", ["status"]),
+        ("azure-swarm -s test --cloud azure logs shop_w", ["shop_web"]),
         ("azure-swarm unknown ", []),
     ],
 )

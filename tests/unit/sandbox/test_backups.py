@@ -158,10 +158,10 @@ def test_backups_are_found_after_the_loss_of_environment_and_state(
     [
         ("azure-swarm", "no", 1),
         ("azure-swarm", "yes", 0),
-        ("make", "", 0),
+        ("make", "no", 1),
     ],
 )
-def test_on_azure_only_the_older_commands_delete_backups_without_a_yes(
+def test_on_azure_deleting_backups_needs_a_yes(
     program, answer, code, stack, monkeypatch, capsys
 ):
     monkeypatch.setenv(hints.VARIABLE, json.dumps({"program": program}))
