@@ -3,6 +3,7 @@
 import contextlib
 import os
 import re
+import sys
 from typing import Any
 
 from azure_swarm import operate, setup
@@ -56,7 +57,11 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
         contexts.enter_context(power.explain_silence(stack))
         code = int(module.run(stack, **options))
     has_deployed = command.deploys and stack.has_read_state
-    if (has_deployed or stack.has_read_secrets) and not address:
+    # With a personal key, `logs` reaches the hosts without reading secrets.
+    has_access = stack.has_read_secrets or (name == "logs" and stack.has_read_state)
+    if (has_deployed or has_access) and not address:
+        # The sweep asks Azure, which must not delay the result in a pipe.
+        sys.stdout.flush()
         admission.sweep(stack)
     if command.deploys and code == 0 and not options.get("as_json"):
         runs.record_backend(stack)

@@ -13,7 +13,7 @@ from azure_swarm.operate.stack import backends, clusters, pulumi_cli, state
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
 _T = TypeVar("_T")
-_SSH = "azure_swarm.providers.swarm.transport.ssh_hosts"
+SSH_MODULE = "azure_swarm.providers.swarm.transport.ssh_hosts"
 
 
 def connect_over_ssh(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -> Any:
@@ -29,6 +29,11 @@ def connect_over_ssh(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -
             await hosts.close()
 
     return operate.run(main())
+
+
+def preload(module: str) -> None:
+    """Import a module in the background, while this thread waits for Pulumi."""
+    threading.Thread(target=importlib.import_module, args=[module]).start()
 
 
 class Stack:
@@ -115,6 +120,14 @@ class Stack:
         self._exports.clear()
         return self.pulumi.run_with_report(*arguments)
 
+    def forget_state(self) -> None:
+        """Discard the cached Pulumi state."""
+        self._exports.clear()
+
+    def load(self) -> Any:
+        """Read the full Pulumi state unless it is cached, and return it."""
+        return self.whole_export
+
     def reload(self) -> Any:
         """Discard the cached Pulumi state, read the full state again, and return it."""
         self._exports.clear()
@@ -155,6 +168,14 @@ class Stack:
         view._shows_secrets = False
         return view
 
+    def with_connection(
+        self, connect: Callable[[ssh.SshAccess[str], Any], Any]
+    ) -> "Stack":
+        """Return a view of the stack that reaches its hosts through another function."""
+        view = copy.copy(self)
+        view._connect = connect
+        return view
+
     def list_clusters(self) -> list["Stack"]:
         """Return one view of this stack per cluster, or a single view if it has at most one."""
         names = clusters.list_names(self._exports.get(False) or self.whole_export)
@@ -174,9 +195,8 @@ class Stack:
         """The exported Pulumi state of all clusters, or None if the stack does not exist."""
         if self._shows_secrets not in self._exports:
             if self._shows_secrets:
-                # Most callers that need secrets then use SSH, so import the SSH module
-                # while the slower Pulumi export runs.
-                threading.Thread(target=importlib.import_module, args=[_SSH]).start()
+                # Most callers that need secrets then use SSH.
+                preload(SSH_MODULE)
                 options = ("stack", "export", "--show-secrets")
                 self._exports[True] = self.pulumi.read(*options)
             elif True in self._exports:

@@ -44,6 +44,7 @@ class Notes:
         self._versions = itertools.count()
         # `docker login` must not write into the user's own files.
         self._variables = {**self.user.variables, "DOCKER_CONFIG": str(self._home)}
+        self._cache = setup.ask_scripts(os.environ)["cache"]
 
     def deploy(self) -> None:
         """Deploy without the migration, which every new version would run again."""
@@ -56,9 +57,7 @@ class Notes:
 
         self.run("azure-swarm", "up")
         self.run("azure-swarm", "exec", "web", "--cmd", "python3 notes.py migrate")
-        # Nor must this.
-        cache = f"AZURE_SWARM_CACHE={setup.ask_scripts(os.environ)['cache']}"
-        self.run("env", f"HOME={self._home}", cache, "azure-swarm", "ssh-config")
+        self.run_at_home("ssh-config")
         self.url = self.user.run("azure-swarm", "url").strip().rstrip("/")
 
     def configure(self, **settings: str) -> None:
@@ -69,6 +68,25 @@ class Notes:
     def run(self, *command: str, typed: str = "") -> commands.Run:
         """Run a command in the repository."""
         return commands.run(command, self.user.repository, self._variables, typed)
+
+    def run_at_home(self, *words: str) -> commands.Run:
+        """Run azure-swarm with the bench's own ~/.ssh."""
+        variables = (f"HOME={self._home}", f"AZURE_SWARM_CACHE={self._cache}")
+        return self.run("env", *variables, "azure-swarm", *words)
+
+    @contextlib.contextmanager
+    def add_operator(self) -> Iterator[None]:
+        """Install a personal key on the hosts, for the duration of the `with` block."""
+        key = self._home / ".ssh/personal"
+        if not key.exists():
+            self.run("ssh-keygen", "-t", "ed25519", "-N", "", "-f", str(key))
+        public = key.with_suffix(".pub").read_text().strip()
+        config = ("azure-swarm", "pulumi", "config")
+        self.run(*config, "set", "--plaintext", "--path", "operators.ada", public)
+        self.run("azure-swarm", "up")
+        yield
+        self.run(*config, "rm", "operators")
+        self.run("azure-swarm", "up")
 
     def run_on(self, host: str, command: str) -> commands.Run:
         """Run a command on a host with OpenSSH, through the jump host."""
@@ -195,30 +213,37 @@ def measure_unchanged_up(notes: Notes) -> list[Result]:
 
 def measure_status(notes: Notes) -> list[Result]:
     """Compare `status` with Docker's list of services."""
-    result = _compare_with_docker(notes, ["status"], "docker service ls")
+    personal, shared = _compare_with_docker(notes, ["status"], "docker service ls")
     words = ("azure-swarm", "pulumi", "stack", "export", "--show-secrets")
     seconds = [notes.run(*words).seconds for _ in range(notes.runs)]
     export = Figure("`pulumi stack export --show-secrets` through our command", seconds)
-    return [dataclasses.replace(result, beside=[export])]
+    return [dataclasses.replace(personal, beside=[export]), shared]
 
 
 def measure_logs(notes: Notes) -> list[Result]:
     """Compare `logs` with Docker's. They are so short that the first line is the end."""
-    return [
-        _compare_with_docker(notes, ["logs", "web"], "docker service logs notes_web")
-    ]
+    return _compare_with_docker(notes, ["logs", "web"], "docker service logs notes_web")
 
 
-def _compare_with_docker(notes: Notes, words: list[str], command: str) -> Result:
-    commands.log(f"Measuring: {words[0]}")
-    ours = []
-    dockers = []
-    # Each pair takes only seconds.
-    for _ in range(notes.runs * 2):
-        ours.append(notes.run("azure-swarm", *words).seconds)
-        dockers.append(notes.run_on("manager-0", command).seconds)
-    first = Figure(f"`{' '.join(words)}`", ours)
-    return Result(words[0], first, Figure(f"`{command}` over SSH", dockers), 2)
+def _compare_with_docker(notes: Notes, words: list[str], command: str) -> list[Result]:
+    """Measure a command with a personal key, and in a stack that has only the shared key."""
+
+    def compare(name: str, key: str) -> Result:
+        commands.log(f"Measuring: {name}")
+        # The first run compiles modules, and updates the cached connection details.
+        notes.run_at_home(*words)
+        ours = []
+        dockers = []
+        # Each pair takes only seconds.
+        for _ in range(notes.runs * 2):
+            ours.append(notes.run_at_home(*words).seconds)
+            dockers.append(notes.run_on("manager-0", command).seconds)
+        first = Figure(f"`{' '.join(words)}` with {key}", ours)
+        return Result(name, first, Figure(f"`{command}` over SSH", dockers), 1.5)
+
+    shared = compare(f"{words[0]}-shared-key", "the shared key")
+    with notes.add_operator():
+        return [compare(words[0], "a personal key"), shared]
 
 
 def measure_cp(notes: Notes) -> list[Result]:

@@ -7,6 +7,7 @@ import re
 
 from azure_swarm import operate
 from azure_swarm.cli import declarations
+from azure_swarm.operate.access import early_logins
 from azure_swarm.operate.logs import entries, host_logs, service_logs
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
@@ -33,7 +34,6 @@ def run(
     """Print the logs of all of a service's tasks in time order, and then `follow` them."""
     earliest = _read_since(since)
     count = _read_tail(tail)
-    stack.require_hosts()
 
     def show(entry: entries.Entry) -> None:
         if as_json:
@@ -45,7 +45,7 @@ def run(
             )
 
     async def read(hosts: Hosts) -> int:
-        logs = service_logs.ServiceLogs(stack, hosts)
+        logs = service_logs.ServiceLogs(stack.public, hosts)
         selection = host_logs.Selection(
             await logs.find_service(service), earliest, count
         )
@@ -54,10 +54,12 @@ def run(
             await logs.follow(selection, show)
         return 0 if logs.is_complete else 1
 
-    if not follow:
-        return stack.connect(read)
-    with contextlib.suppress(KeyboardInterrupt):
-        stack.connect(read)
+    with early_logins.open_stack(stack, stack.public) as connected:
+        connected.require_hosts()
+        if not follow:
+            return connected.connect(read)
+        with contextlib.suppress(KeyboardInterrupt):
+            connected.connect(read)
     return 0
 
 

@@ -1,6 +1,6 @@
 """Connects to hosts and their Docker sockets, using one SSH connection per host.
 
-Only host certificates signed by the cluster's CA are trusted. The user's SSH configuration, agent
+Only host certificates signed by the cluster's CA are trusted. The user's SSH configuration
 and known hosts are ignored. The Docker socket is reached through an SSH channel, so no local socket
 or file is left behind if Pulumi kills the process, which it may do at any time.
 """
@@ -12,7 +12,7 @@ import dataclasses
 import json
 import re
 import shlex
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
 from typing import Any
 
 import asyncssh
@@ -49,6 +49,23 @@ def make_proxy_command(template: str, host: str, port: int) -> list[str]:
     ]
 
 
+@dataclasses.dataclass(frozen=True)
+class PersonalLogin:
+    """An operator's personal key, and the source of the shared key in case that key fails."""
+
+    key: asyncssh.SSHKeyPair
+    read_shared_key: Callable[[], Awaitable[str]]
+
+
+class _Attempt(asyncssh.SSHClient):
+    """Records whether a connection attempt has reached a trusted host and started to log in."""
+
+    has_reached_login = False
+
+    def begin_auth(self, username: str) -> None:
+        self.has_reached_login = True
+
+
 class SshHosts:
     """Implements the `Hosts` protocol over SSH. An instance belongs to a single event loop."""
 
@@ -58,7 +75,9 @@ class SshHosts:
         *,
         port: int = ssh.PORT,
         docker_socket: str = DOCKER_SOCKET,
+        personal: PersonalLogin | None = None,
     ) -> None:
+        self._personal = personal
         self._access = access
         self._port = port
         self._docker_socket = docker_socket
@@ -69,6 +88,13 @@ class SshHosts:
         """Register the network addresses of more hosts, without overwriting existing entries."""
         merged = {**addresses, **(self._access.addresses or {})}
         self._access = dataclasses.replace(self._access, addresses=merged)
+
+    def start_connecting(self, host: str) -> None:
+        """Start to connect to a host in the background, unless an attempt is in progress."""
+        if host not in self._dials:
+            dial = asyncio.ensure_future(self._open(host))
+            dial.add_done_callback(lambda done: self._keep(host, done))
+            self._dials[host] = dial
 
     async def engine(self, host: str) -> "SocketEngine":
         """Return a client for a host's Docker engine; see `Hosts.engine`."""
@@ -168,10 +194,7 @@ class SshHosts:
         known = self._connections.get(host)
         if known is not None and not known.is_closed():
             return known
-        if host not in self._dials:
-            dial = asyncio.ensure_future(self._open(host))
-            dial.add_done_callback(lambda done: self._keep(host, done))
-            self._dials[host] = dial
+        self.start_connecting(host)
         # Shield the shared attempt, so that one cancelled caller does not cancel it for all.
         return await asyncio.shield(self._dials[host])
 
@@ -185,6 +208,25 @@ class SshHosts:
             self._connections[host] = dial.result()
 
     async def _open(self, host: str) -> asyncssh.SSHClientConnection:
+        if self._personal is None:
+            return await self._log_in(
+                host, self._access.operator_private_key, _Attempt()
+            )
+
+        attempt = _Attempt()
+        try:
+            return await self._log_in(host, self._personal.key, attempt)
+        except (HostUnreachable, ValueError):
+            if not attempt.has_reached_login:
+                raise
+        # A new host may not have the key yet, or the SSH agent may have refused to sign.
+        return await self._log_in(
+            host, await self._personal.read_shared_key(), _Attempt()
+        )
+
+    async def _log_in(
+        self, host: str, key: str | asyncssh.SSHKeyPair, attempt: _Attempt
+    ) -> asyncssh.SSHClientConnection:
         access = self._access
         tunnel = None
         if host == _JUMP:
@@ -201,8 +243,6 @@ class SshHosts:
         seconds = PROXY_SECONDS if access.proxy_command else CONNECT_SECONDS
         try:
             proxy_command = make_proxy_command(access.proxy_command or "", name, port)
-            texts = ssh.list_private_keys(access.operator_private_key)
-            keys = [asyncssh.import_private_key(text) for text in texts]
             known_hosts = ssh.make_known_hosts(access.ca_public_key)
             return await asyncssh.connect(
                 address,
@@ -211,7 +251,8 @@ class SshHosts:
                 proxy_command=proxy_command or None,
                 username=access.user,
                 # With an empty list, asyncssh would fall back to the user's own keys.
-                client_keys=keys or None,
+                client_keys=_load_keys(key) or None,
+                client_factory=lambda: attempt,
                 known_hosts=asyncssh.import_known_hosts(known_hosts),
                 host_key_alias=name,
                 agent_path=None,
@@ -231,6 +272,16 @@ class SshHosts:
             raise HostUnreachable(
                 f"Host '{name}' cannot be reached over SSH: {_describe(error)}."
             ) from error
+
+
+def _load_keys(
+    key: str | asyncssh.SSHKeyPair,
+) -> list[asyncssh.SSHKey | asyncssh.SSHKeyPair]:
+    if isinstance(key, str):
+        return [
+            asyncssh.import_private_key(text) for text in ssh.list_private_keys(key)
+        ]
+    return [key]
 
 
 def _require_success(host: str, exit_status: int | None, output: str) -> None:
