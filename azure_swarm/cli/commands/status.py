@@ -1,26 +1,14 @@
-"""Show nodes, services, tasks, quorum, drift and URLs."""
+"""Show the health, release, nodes, services, tasks, quorum, drift and URLs."""
 
 import contextlib
-import dataclasses
-import json
 import shutil
 import sys
 import time
 
 from azure_swarm import operate
 from azure_swarm.cli import declarations
-from azure_swarm.operate import terminal
-from azure_swarm.operate.health import (
-    deployed,
-    endpoints,
-    inspection,
-    last_backup,
-    site_probes,
-    spreading,
-    status,
-)
-from azure_swarm.operate.health.observations import Observation
-from azure_swarm.operate.stack import state
+from azure_swarm.operate import stacks, terminal
+from azure_swarm.operate.access import early_logins
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
@@ -59,25 +47,12 @@ def run(stack: Stack, as_json: bool = False, watch: bool = False) -> int:
 
 
 def _describe(stack: Stack, *, as_json: bool) -> tuple[str, int]:
-    """Query the swarm and probe the URLs, then return the status text and the exit code."""
-    stack.reload()
-    outputs = deployed.read_status(stack)
-    swarm, error = inspection.inspect_swarm(stack)
-    seen = Observation(stack.hints, stack.swarm, swarm=swarm, swarm_error=error)
-    if backup := last_backup.find(seen.desired, stack.cloud):
-        newer = last_backup.list_newer_volumes(
-            backup, state.read_volume_times(stack.export)
-        )
-        outputs = dataclasses.replace(outputs, backup=str(backup), newer_volumes=newer)
-    outputs = dataclasses.replace(outputs, hint=spreading.make_hint(swarm, stack.hints))
-    answers = operate.run(endpoints.probe_all(outputs.urls))
-    survey = None
-    if outputs.sites:
-        survey = operate.run(site_probes.take_survey(stack, outputs.sites))
-    seen = dataclasses.replace(seen, answers=answers, sites=survey)
+    """Read the current state, then return the status text and the exit code."""
+    stack.forget_state()
+    # This import takes long enough to be worth overlapping with Pulumi's export.
+    stacks.preload("azure_swarm.operate.health.overviews")
+    # The release record and the secret values that the drift check compares are encrypted.
+    with early_logins.open_stack(stack, stack) as connected:
+        from azure_swarm.operate.health import overviews
 
-    if as_json:
-        text = json.dumps(status.make_report(outputs, seen), indent=2)
-    else:
-        text = status.make_text(outputs, seen)
-    return text, deployed.get_exit_code(seen)
+        return overviews.describe(connected, as_json=as_json)

@@ -75,11 +75,14 @@ _NO_PYTHON = (
 )
 
 
-def inspect_swarm(stack: Stack) -> tuple[Swarm | None, str]:
+def inspect_swarm(
+    stack: Stack,
+    then: Callable[[Hosts, Swarm], Awaitable[None]] | None = None,
+) -> tuple[Swarm | None, str]:
     """Return the live swarm state and a description of any problem in reading it.
 
     The swarm is None if no manager responds. The description names the hosts that are stopped,
-    locked or unreachable.
+    locked or unreachable. If a manager responds, `then` may use the same connections.
     """
     desired = stack.swarm
     if not desired.nodes:
@@ -91,6 +94,8 @@ def inspect_swarm(stack: Stack) -> tuple[Swarm | None, str]:
     async def inspect(hosts: Hosts) -> tuple[Swarm | None, str]:
         inspected = await _query_engines(hosts, desired.managers)
         swarm, error = await _query_swarm(hosts, inspected)
+        if swarm and then:
+            await then(hosts, swarm)
         observation = Observation(stack.hints, desired, inspected)
 
         trouble = [stopped.advice] if stopped.names else []
