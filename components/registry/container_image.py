@@ -9,9 +9,9 @@ from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_che
 import pulumi
 import pulumi_docker as docker
 
-from azure_swarm import failures
+from azure_swarm import failures, plugins
 from azure_swarm.components import inputs, last_update, validators
-from azure_swarm.components.registry import build_context
+from azure_swarm.components.registry import build_context, build_logs
 from azure_swarm.engine_api import names
 
 _TYPE = "azure-swarm:components:ContainerImage"
@@ -166,6 +166,11 @@ class ContainerImage(pulumi.ComponentResource):
                 replacement_trigger=args.get("platform"),
             ),
         )
+        if plugins.is_run_by_pulumi() and not pulumi.runtime.is_dry_run():
+            # Pulumi waits for every output.
+            self._progress: pulumi.Output[None] = pulumi.Output.from_input(
+                build_logs.follow(log, built, self)
+            )
         earlier = [args["after"].pushed] if "after" in args else []
         self.pushed = docker.RegistryImage(
             f"{name}-push",
