@@ -72,3 +72,8 @@ class Defaults:
     def keeps_container_logs(self) -> bool:
         """True if the logs of a removed container stay readable on its host."""
         return self.version >= 2
+
+    @property
+    def shows_summary(self) -> bool:
+        """True if `up`, `preview` and `promote` show a summary instead of Pulumi's output."""
+        return self.version >= 2

@@ -35,13 +35,17 @@ class Finding:
         }
 
 
+def skips_confirmations() -> bool:
+    """True if `--yes` or Pulumi's own environment variable answers every question."""
+    return os.environ.get("PULUMI_SKIP_CONFIRMATIONS") in ("true", "1")
+
+
 def confirm(question: str) -> bool:
     """Ask a question and return whether the answer is yes.
 
     Raise a `ToolError` if there is no input to read the answer from.
     """
-    # Pulumi's own environment variable for non-interactive runs.
-    if os.environ.get("PULUMI_SKIP_CONFIRMATIONS") in ("true", "1"):
+    if skips_confirmations():
         return True
     try:
         answer = input(f"{question} [yes/no] ")

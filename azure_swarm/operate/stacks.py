@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 from azure_swarm import defaults, hints, operate, ssh
 from azure_swarm.operate import clouds, messages, projects, settings_files
-from azure_swarm.operate.stack import backends, clusters, pulumi_cli, state
+from azure_swarm.operate.stack import backends, clusters, events, pulumi_cli, state
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
 _T = TypeVar("_T")
@@ -115,10 +115,14 @@ class Stack:
         self._exports.clear()
         return self.pulumi.run(*arguments)
 
-    def run_with_report(self, *arguments: str) -> pulumi_cli.Report:
-        """Run Pulumi on the user's terminal and return its exit code, errors and changes."""
+    def run_with_report(
+        self,
+        *arguments: str,
+        listener: events.Listener | None = None,
+    ) -> pulumi_cli.Report:
+        """Run Pulumi and return its exit code, errors and changes."""
         self._exports.clear()
-        return self.pulumi.run_with_report(*arguments)
+        return self.pulumi.run_with_report(*arguments, listener=listener)
 
     def forget_state(self) -> None:
         """Discard the cached Pulumi state."""

@@ -91,7 +91,10 @@ class FakePulumi:
         self.commands.append(" ".join(arguments))
         return 7 if arguments[0] == self.failing else 0
 
-    def run_with_report(self, *arguments):
+    def follow_preview(self, _listener, *options):
+        return pulumi_cli.Report(self.run("preview", *options))
+
+    def run_with_report(self, *arguments, listener=None):
         self.commands.append(" ".join(arguments))
         code = 7 if arguments[0] == self.failing else 0
         return pulumi_cli.Report(code, self.errors)

@@ -47,9 +47,9 @@ def test_up_shows_nodes_services_and_an_address_that_answers(dev, first_up):
     assert "manager-0-" in first_up
     assert "shop_web" in first_up
     assert f"http://{dev.address}" in first_up
-    assert re.search(r"^created +manager-0-", first_up, re.MULTILINE)
+    assert re.search(r"^Host +manager-0-\w+: joined the swarm", first_up, re.MULTILINE)
     assert re.search(r"^Took \d+ s\.$", first_up, re.MULTILINE)
-    warnings = set(re.findall(r"warning: ([^.]*)", first_up))
+    warnings = set(re.findall(r"Warning +([^.]*)", first_up))
     assert warnings == {
         "This update opens TCP port 80 of shop_edge to the whole internet"
     }

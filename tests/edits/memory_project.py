@@ -240,7 +240,7 @@ class MemoryProject:
         """See `pulumi_cli.Cli`."""
         return self._run(command).returncode
 
-    def run_with_report(self, *command: str) -> pulumi_cli.Report:
+    def run_with_report(self, *command: str, listener=None) -> pulumi_cli.Report:
         """See `pulumi_cli.Cli`."""
         return pulumi_cli.Report(self.run(*command))
 

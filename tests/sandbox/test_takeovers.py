@@ -8,8 +8,8 @@ import sys
 import pytest
 
 from azure_swarm import operate
-from azure_swarm.cli.commands import up
-from azure_swarm.operate.deployment import repairs
+from azure_swarm.operate.deployment import repairs, updates
+from azure_swarm.operate.display import runners
 from azure_swarm.operate.stack import pulumi_cli, takeover
 from azure_swarm.sandbox import store
 from tests.doubles.fake_pulumi import open_stack
@@ -30,7 +30,8 @@ def project(tmp_path, monkeypatch):
 
 def make_up():
     """Do what `make up` does after its checks."""
-    return up._update(open_stack(pulumi_cli.Cli("test")))
+    stack = open_stack(pulumi_cli.Cli("test"))
+    return updates.run(stack, runners.Summary(stack))
 
 
 def list_ids(project):
@@ -83,7 +84,7 @@ def test_an_older_state_takes_over_what_was_created_since(project, capsys):
 
     assert (report.code, report.errors) == (0, [])
     assert (
-        "The state is older than the environment, and lacks 2 resources"
+        "The state is older than the environment. Adding 2 missing resources"
         in capsys.readouterr().err
     )
     # Azure shows a password once, so there are new ones.

@@ -88,7 +88,7 @@ class Model:
         """Return what the program registers."""
         return _record(self.plan)
 
-    def run_with_report(self, *command: str) -> pulumi_cli.Report:
+    def run_with_report(self, *command: str, listener=None) -> pulumi_cli.Report:
         """See `pulumi_cli.Cli`."""
         return pulumi_cli.Report(self.run(*command), self.errors, self.changes)
 

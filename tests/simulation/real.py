@@ -113,10 +113,10 @@ class Engine(pulumi_cli.Cli):
             ]
         return code
 
-    def run_with_report(self, *arguments: str) -> pulumi_cli.Report:
+    def run_with_report(self, *arguments: str, listener=None) -> pulumi_cli.Report:
         """Run a command; see `pulumi_cli.Cli`."""
         with self._attach():
-            report = super().run_with_report(*arguments)
+            report = super().run_with_report(*arguments, listener=listener)
         self.errors = list(report.errors)
         self.changes = list(report.changes)
         return report

@@ -28,6 +28,8 @@ class Result:
     """What azure-swarm itself printed on stdout."""
     asked: list[str]
     """For each question of azure-swarm, the terminal's text up to that question."""
+    raw: bytes = dataclasses.field(default=b"", repr=False)
+    """The same as `text`, with the carriage returns that a terminal needs."""
 
     @property
     def last(self):
@@ -162,7 +164,13 @@ class Checkout:
                 code = command()
             except SystemExit as error:
                 code = error.code
-            result = Result(code, terminal.read_text(), stdout.getvalue(), asked)
+            result = Result(
+                code,
+                terminal.read_text(),
+                stdout.getvalue(),
+                asked,
+                terminal.read_bytes(),
+            )
         # pytest shows this if the test fails.
         print(f"{result.text}[exit code {code}]")
         return result

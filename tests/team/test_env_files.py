@@ -65,7 +65,7 @@ def test_entries_change_from_a_clone_and_mask_no_output(lab):
     with mock.patch("sys.stdin", io.TextIOWrapper(io.BytesIO(b"MARKER $2\n"))):
         bob.must("env set PASSWORD")
     changed = bob.must("up --yes")
-    assert "'notes_blog' gets a new secret value for PASSWORD" in changed.text
+    assert "Restart   service notes_blog: variable PASSWORD\n" in changed.text
     assert "MARKER" not in changed.text
 
     bob.must("env remove NAME")

@@ -203,6 +203,22 @@ def test_a_failed_up_ends_with_its_cause_and_the_serving_release(ada):
 
     result = ada.run("up --yes")
 
+    cause, *details = result.text.partition("The update failed.\n")[2].splitlines()
+    assert result.code
+    assert cause.startswith("  Service 'notes_web' failed")
+    assert "was restored to its previous version" in " ".join(details)
+    assert details[-3:] == [
+        "Serving now:",
+        "  notes_web: release 1, 1 running task",
+        "After fixing the cause, run 'azure-swarm up --cloud azure'.",
+    ]
+
+
+def test_a_failed_verbose_up_repeats_its_cause_after_the_output_of_pulumi(ada):
+    ada.code("broken")
+
+    result = ada.run("up --yes --verbose")
+
     title, cause, outcome, *serving = result.text.strip().splitlines()[-5:]
     assert result.code
     assert title == "The update failed."

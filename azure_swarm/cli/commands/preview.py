@@ -1,8 +1,10 @@
 """Show what `up` would change."""
 
 from azure_swarm.cli import declarations
-from azure_swarm.operate.deployment import image_options, outcomes, runs
+from azure_swarm.operate.deployment import image_options, outcomes, runs, targets
+from azure_swarm.operate.display import runners
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.releases import requests
 
 COMMAND = declarations.COMMANDS["preview"]
 
@@ -15,11 +17,21 @@ def run(
     application: str = "",
     as_json: bool = False,
     verbose: bool = False,
+    summary: bool = False,
 ) -> int:
     """Run `pulumi preview`, without repairing the state left by an interrupted run."""
-    request = image_options.make_request(stack, keep_images, pull, build)
+    request = image_options.make_request(stack, keep_images, pull, build, application)
+    runner = runners.choose(stack, verbose=verbose, summary=summary, as_json=as_json)
+    with runners.redirect_text(as_json=as_json):
+        code = _preview(stack, request, runner)
+    if as_json:
+        runners.print_json(runner, code, {})
+    return code
+
+
+def _preview(stack: Stack, request: requests.Request, runner: runners.Runner) -> int:
     if code := runs.select_stack(stack):
         return code
     outcomes.show_upgrade_hints(stack)
     with request.publish():
-        return stack.run("preview")
+        return runner.preview(targets.list_options(stack, request))

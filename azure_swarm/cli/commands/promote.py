@@ -1,7 +1,7 @@
 """Deploy the images of another stack's release, without a build."""
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from azure_swarm import operate
 from azure_swarm.cli import declarations
@@ -16,7 +16,8 @@ from azure_swarm.operate.deployment import (
     runs,
     surveys,
 )
-from azure_swarm.operate.stack import passphrase, pulumi_cli, release_state
+from azure_swarm.operate.display import runners
+from azure_swarm.operate.stack import events, passphrase, release_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.releases import record, versions
@@ -30,11 +31,13 @@ def run(
     as_json: bool,
     release: str = "",
     verbose: bool = False,
+    summary: bool = False,
 ) -> int:
     """Show the plan for promoting another stack's images, and deploy it after confirmation.
 
     With `as_json`, only print the plan.
     """
+    runner = runners.choose(stack, verbose=verbose, summary=summary, as_json=as_json)
     # The first passphrase that the user enters becomes the default, so ask for this one.
     passphrase.ask_if_used(stack.name, stack.cloud.find_settings_file(stack.name))
     _require_source(stack, source)
@@ -56,23 +59,40 @@ def run(
     plan = _make_plan(chosen, promoted, current, untested)
     with request.publish():
         if as_json:
-            preview = stack.pulumi.read("preview", "--json")
-            report = plan.make_report(running, preview["steps"])
-            report |= {
-                "release": chosen.number,
-                "warnings": [*warnings, *pulumi_cli.list_warnings(preview)],
-            }
-            print(json.dumps(report, indent=2))
+            _print_plan(stack, plan, running, chosen, warnings)
             return 0
         terminal.show("\n".join([plan.make_table(running), *warnings]))
-        if code := stack.run("preview"):
+        if code := runner.preview():
             return code
 
     if not stack.cloud.confirm(f"Change stack {stack.name}?"):
         return 1
     stack.require_unchanged(seen)
     _note_start(stack, promoted)
-    return up.deploy(stack, request, ask=False)
+    return up.deploy(stack, request, runner, ask=False).code
+
+
+def _print_plan(
+    stack: Stack,
+    plan: image_plans.Plan,
+    running: Mapping[str, str],
+    release: record.Release,
+    warnings: Sequence[str],
+) -> None:
+    """Print the plan as JSON, with the result of a preview, or raise a `ToolError`."""
+    preview = runners.Summary(stack)
+    with runners.redirect_text(as_json=True):
+        code = preview.preview()
+    if code or not preview.plan:
+        raise operate.ToolError(preview.describe_failure("preview"))
+
+    steps = [{"op": step.operation, "urn": step.urn} for step in preview.plan.steps]
+    report = plan.make_report(running, steps) | {
+        "release": release.number,
+        "warnings": [*warnings, *preview.list_messages(events.Severity.WARNING)],
+        "summary": "\n".join(map(str, preview.plan.list_rows())).splitlines(),
+    }
+    print(json.dumps(report, indent=2))
 
 
 def _require_source(stack: Stack, source: str) -> None:

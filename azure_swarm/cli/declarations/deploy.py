@@ -15,7 +15,10 @@ _APPLICATION = Option(
     "release only this application, and leave the others as they run",
     is_positional=True,
 )
-_VERBOSE = Switch("--verbose", "show Pulumi's own output", short="-v")
+_OUTPUT_OPTIONS = (
+    Switch("--verbose", "show Pulumi's own output", short="-v"),
+    Switch("--summary", "show a summary instead; the default from defaultsVersion 2"),
+)
 
 COMMANDS = {
     "branch": Command(
@@ -89,7 +92,7 @@ COMMANDS = {
         Subject.DEPLOY,
         summary="Show what `up` would change.",
         examples=["preview -s prod --cloud azure"],
-        options=[_APPLICATION, *IMAGE_OPTIONS, JSON, _VERBOSE],
+        options=[_APPLICATION, *IMAGE_OPTIONS, JSON, *_OUTPUT_OPTIONS],
         announces_stack=True,
         needs_settings=True,
         needs_docker=True,
@@ -111,7 +114,7 @@ COMMANDS = {
                 "--release", "a release of that stack; default: its running release"
             ),
             PLAN,
-            _VERBOSE,
+            *_OUTPUT_OPTIONS,
         ],
         announces_stack=True,
         needs_settings=True,
@@ -166,7 +169,7 @@ COMMANDS = {
             "up -s prod --cloud azure",
             "up --keep-images",
         ],
-        options=[_APPLICATION, *IMAGE_OPTIONS, JSON, _VERBOSE],
+        options=[_APPLICATION, *IMAGE_OPTIONS, JSON, *_OUTPUT_OPTIONS],
         announces_stack=True,
         needs_settings=True,
         deploys=True,

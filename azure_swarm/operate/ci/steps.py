@@ -42,8 +42,8 @@ def summarize(text: str) -> None:
     """Add the plan of `promote --json`, and the command that approves it, to the run's summary."""
     try:
         plan = json.loads(text)
-        # The warnings come first, because the list of changes can be long.
-        ordered = {key: plan[key] for key in ("release", "warnings")} | plan
+        # The warnings and the summary come first, because the list of changes can be long.
+        ordered = {key: plan[key] for key in ("release", "warnings", "summary")} | plan
     except (ValueError, KeyError, TypeError) as error:
         raise operate.ToolError(
             f"The input must be the plan of 'promote --json'; got {text[:200]!r}."

@@ -1,13 +1,49 @@
-"""Tells the user which release an update has made, or what serves after its failure."""
+"""Tells the user which release an update has made, and whether its URLs respond."""
+
+import collections
+import dataclasses
+from collections.abc import Sequence
+from typing import Any
 
 from azure_swarm import defaults, operate
-from azure_swarm.operate import messages, settings_files, terminal
-from azure_swarm.operate.deployment import releases, rollback_plans, surveys, swarm_list
+from azure_swarm.operate import settings_files, terminal
+from azure_swarm.operate.deployment import releases, surveys, swarm_list
+from azure_swarm.operate.display import runners
+from azure_swarm.operate.health import deployed, status
 from azure_swarm.operate.hosts import data_guard
 from azure_swarm.operate.stack import pulumi_cli, release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.releases import record
+
+_RESPONSE_SECONDS = 60.0
+
+
+@dataclasses.dataclass(frozen=True)
+class Outcome:
+    """The result of a deployment."""
+
+    code: int
+    changes: Sequence[pulumi_cli.Change] = ()
+    releases: Sequence[record.Release] = ()
+    """The running release of each cluster, if a successful update changed a service."""
+    urls: Sequence[str] = ()
+    error: str = ""
+    """The reason for a failure after Pulumi has succeeded."""
+
+    def to_json(self) -> dict[str, Any]:
+        """Return the outcome as JSON data."""
+        changes = [{"change": one.verb, "resource": one.urn} for one in self.changes]
+        released = [
+            {
+                "number": one.number,
+                "commit": one.origin.commit,
+                "dirty": one.origin.dirty,
+            }
+            for one in self.releases
+        ]
+        report = {"changes": changes, "releases": released, "urls": self.urls}
+        return {**report, "error": self.error} if self.error else report
 
 
 def show_upgrade_hints(stack: Stack) -> None:
@@ -35,7 +71,57 @@ def show_upgrade_hints(stack: Stack) -> None:
             )
 
 
-def show_allowed_losses(stack: Stack) -> None:
+def show_success(
+    stack: Stack,
+    runner: runners.Runner,
+    report: pulumi_cli.Report,
+) -> Outcome:
+    """Show the release and the changes of an update, and wait until the URLs respond."""
+    released = _show_releases(stack, report)
+    _show_allowed_losses(stack)
+    if isinstance(runner, runners.Summary):
+        terminal.show(_count_changes(report))
+        code = deployed.wait_and_show(stack, _RESPONSE_SECONDS, deployed.read_urls)
+    else:
+        print(f"{status.make_changes(report.changes)}\n")
+        code = deployed.wait_and_show(stack, _RESPONSE_SECONDS)
+
+    error = ""
+    if code:
+        error = "The update was applied, but a URL does not respond correctly."
+        print(f"\n{error}\n'{stack.hints.make('doctor')}' looks for the cause.")
+    if code and _has_updated_services(report):
+        print(f"'{stack.hints.make('rollback')}' returns to the previous release.")
+    return Outcome(code, report.changes, released, _list_urls(stack), error)
+
+
+def show_spreading_hint(stack: Stack, before: Any, report: pulumi_cli.Report) -> None:
+    """Explain that added hosts stay idle, if the state `before` the update had services."""
+    verbs = [change.verb for change in report.changes if ":SwarmNode::" in change.urn]
+    has_added_hosts = verbs.count("created") > verbs.count("deleted")
+    if has_added_hosts and state.read_swarm(before).services:
+        print(
+            "\nSwarm does not move running tasks to a new host. "
+            f"'{stack.hints.make('status')}' shows whether a restart would spread them."
+        )
+
+
+def _count_changes(report: pulumi_cli.Report) -> str:
+    counts = collections.Counter(change.verb for change in report.changes)
+    parts = [f"{number} {verb}" for verb, number in sorted(counts.items())]
+    return f"Resources: {', '.join(parts)}." if parts else "Nothing changed."
+
+
+def _list_urls(stack: Stack) -> list[str]:
+    urls: list[str] = []
+    for cluster in stack.public.list_chosen():
+        outputs = status.make_status(stack.name, cluster.outputs)
+        urls += [site.url for site in outputs.sites.sites] if outputs.sites else []
+        urls += outputs.urls.values()
+    return urls
+
+
+def _show_allowed_losses(stack: Stack) -> None:
     """Remind the user of `allowDataLoss` entries, which later updates do not guard either."""
     if allowed := data_guard.list_configured(stack):
         command = stack.hints.pulumi("config rm allowDataLoss")
@@ -45,26 +131,28 @@ def show_allowed_losses(stack: Stack) -> None:
         )
 
 
-def has_updated_services(report: pulumi_cli.Report) -> bool:
+def _has_updated_services(report: pulumi_cli.Report) -> bool:
     """True if an update has changed a service that existed before."""
-    return any(one.verb == "updated" and _is_service(one.urn) for one in report.changes)
+    return any(one.verb == "updated" and is_service(one.urn) for one in report.changes)
 
 
-def show_releases(stack: Stack, report: pulumi_cli.Report) -> None:
+def _show_releases(stack: Stack, report: pulumi_cli.Report) -> list[record.Release]:
     """Complete the record after a successful update, copy it to the swarm, and show it."""
-    if not any(_is_service(change.urn) for change in report.changes):
-        return
+    if not any(is_service(change.urn) for change in report.changes):
+        return []
+    released = []
     for cluster in stack.list_clusters():
         try:
-            if cluster.outputs.get("stacks"):
-                _show_release(cluster)
+            if cluster.outputs.get("stacks") and (release := _show_release(cluster)):
+                released.append(release)
         except (operate.ToolError, kit.ResourceError) as error:
             terminal.log(
                 f"The update succeeded, but its release could not be read: {error}"
             )
+    return released
 
 
-def _show_release(stack: Stack) -> None:
+def _show_release(stack: Stack) -> record.Release | None:
     survey = surveys.take(stack)
     stored = releases.read(stack, survey)
     releases.store(stack, stored)
@@ -72,57 +160,9 @@ def _show_release(stack: Stack) -> None:
         swarm_list.write(stack, stored, survey.list_idle())
     if release := stored.find_running():
         print(f"Release {release.number}, commit {release.origin.title}.")
+    return release
 
 
-def show_failure(stack: Stack, report: pulumi_cli.Report) -> None:
-    """End a failed release with its cause, and with the versions that the swarm runs."""
-    causes = [
-        one
-        for one in report.errors
-        if ":ComposeStack$" in one.urn or _is_service(one.urn)
-    ]
-    if not causes:
-        return
-    terminal.log("\nThe update failed.")
-    first_errors = {cause.urn: cause.lines for cause in reversed(causes) if cause.lines}
-    for urn, (cause, *details) in first_errors.items():
-        terminal.log(
-            f"  {cause}" if _is_service(urn) else f"  {state.get_name(urn)}: {cause}"
-        )
-        # The provider ends with a sentence on whether it has restored the service.
-        if details and details[-1].startswith("Service '"):
-            terminal.log(f"  {details[-1]}")
-    try:
-        for cluster in stack.list_clusters():
-            if release_state.index_services(cluster.export):
-                _show_serving(cluster)
-    except (operate.ToolError, kit.ResourceError) as error:
-        terminal.log(f"The running services could not be read: {error}")
-
-
-def _show_serving(stack: Stack) -> None:
-    planner = rollback_plans.Planner(stack)
-    deviating = planner.list_deviating()
-    terminal.log("Serving now:")
-    for name in sorted(planner.running.keys() - set(planner.survey.list_one_off())):
-        number = planner.record.get_current(record.get_application(name))
-        tasks = messages.count(len(planner.survey.list_running(name)), "running task")
-        version = (
-            "changed by a failed update" if name in deviating else f"release {number}"
-        )
-        terminal.log(f"  {name}: {version}, {tasks}")
-    goal = "return to the last good release"
-    if remounted := planner.list_remounted(planner.record.services):
-        terminal.log(
-            f"A rollback does not undo the changed mounts of {', '.join(remounted)}. "
-            f"Fix or revert the change, and run '{stack.hints.make('up')}'. "
-            f"{rollback_plans.KEEP_MOUNTS}"
-        )
-        deviating = list(filter(planner.can_roll_back, deviating))
-        goal = "roll back the other changes now"
-    if planner.record.services.keys() & set(deviating):
-        terminal.log(f"To {goal}, run '{stack.hints.make('rollback')}'.")
-
-
-def _is_service(urn: str) -> bool:
+def is_service(urn: str) -> bool:
+    """True for the URN of a swarm service."""
     return f"{release_state.SERVICE}::" in urn

@@ -1,7 +1,9 @@
 """Shows a deployment from the stack's outputs, and waits for its URLs to respond."""
 
 import asyncio
+import dataclasses
 import time
+from collections.abc import Callable
 
 from azure_swarm import operate
 from azure_swarm.operate import terminal
@@ -31,14 +33,23 @@ def read_status(stack: Stack) -> status.Status:
     return status.make_status(stack.name, stack.public.require_outputs())
 
 
-def wait_and_show(stack: Stack, seconds: float) -> int:
+def read_urls(stack: Stack) -> status.Status:
+    """Like `read_status`, but without the nodes and the services."""
+    return dataclasses.replace(read_status(stack), nodes=(), services={})
+
+
+def wait_and_show(
+    stack: Stack,
+    seconds: float,
+    read: Callable[[Stack], status.Status] = read_status,
+) -> int:
     """Wait until published ports and sites respond, print the outputs, and return the exit code."""
-    return max(_show_cluster(cluster, seconds) for cluster in stack.list_chosen())
+    clusters = stack.list_chosen()
+    return max(_show_cluster(cluster, read(cluster), seconds) for cluster in clusters)
 
 
-def _show_cluster(stack: Stack, seconds: float) -> int:
+def _show_cluster(stack: Stack, outputs: status.Status, seconds: float) -> int:
     started = time.monotonic()
-    outputs = read_status(stack)
     answers = operate.run(endpoints.probe_all(outputs.urls, seconds))
     waited = time.monotonic() - started
     if waited > 3:

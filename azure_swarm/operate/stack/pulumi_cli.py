@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import IO, Any
 
 from azure_swarm import operate
-from azure_swarm.operate.stack import passphrase, state
+from azure_swarm.operate.stack import events, passphrase, state
 from azure_swarm.sandbox import home
 
 _OURS = "azure-swarm"
@@ -27,6 +27,8 @@ _VERBS = {
     "update": "updated",
     "delete": "deleted",
 }
+# With this, `--json` prints the events of a preview, as it does for an update.
+_STREAMING = {"PULUMI_ENABLE_STREAMING_JSON_PREVIEW": "true"}
 # Pulumi writes colors as <{%reset%}>.
 _COLOR = re.compile(r"<\{%.*?%\}>")
 
@@ -100,14 +102,19 @@ class Cli:
         """
         # Pulumi says on stdout that it has created a stack. Send that to stderr, since
         # the JSON of `promote` may follow on stdout.
-        output = sys.stderr.fileno() if arguments[0] == "stack" else None
+        is_redirected = arguments[0] == "stack" or sys.stdout is sys.stderr
+        output = sys.stderr.fileno() if is_redirected else None
         environment = passphrase.make_environment(self.stack)
         return run_attached(self._command(arguments), environment, output)
 
-    def run_with_report(self, *arguments: str) -> Report:
+    def run_with_report(
+        self,
+        *arguments: str,
+        listener: events.Listener | None = None,
+    ) -> Report:
         """Run a Pulumi command that changes the stack, and report its errors and changes.
 
-        As with `run`, the command is attached to the user's terminal.
+        Pulumi prints to the user's terminal, unless a listener receives its events.
         """
         path = find_event_log(os.environ, self._project, self.stack)
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -125,20 +132,41 @@ class Cli:
             os.fchmod(log.fileno(), 0o600)
             log.truncate(0)
 
-            # Pulumi hides --event-log behind this variable, although its automation API
-            # relies on it.
-            environment = passphrase.make_environment(self.stack)
-            environment["PULUMI_DEBUG_COMMANDS"] = "true"
-            command = self._command((*arguments, "--event-log", str(path)))
-            code = run_attached(command, environment)
-
-            # Drop the providers' debug lines: the Docker provider logs its registry
-            # credentials.
-            text = path.read_text(encoding="utf-8", errors="replace")
-            lines = text.splitlines(keepends=True)
-            kept = [line for line in lines if '"severity":"debug"' not in line]
-            path.write_text("".join(kept), encoding="utf-8")
+            try:
+                if listener:
+                    # Open the log again, so that Pulumi does not inherit the lock.
+                    with path.open("a+b") as output:
+                        code = self._follow(arguments, output, listener)
+                else:
+                    code = self._run_logged(arguments, path)
+            finally:
+                _drop_debug_lines(path)
             return read_report(path, code)
+
+    def follow_preview(self, listener: events.Listener, *options: str) -> Report:
+        """Run `pulumi preview`, and pass its events to a listener."""
+        with tempfile.TemporaryFile("a+b") as output:
+            return Report(self._follow(("preview", *options), output, listener))
+
+    def _follow(
+        self,
+        arguments: tuple[str, ...],
+        output: IO[bytes],
+        listener: events.Listener,
+    ) -> int:
+        command = self._command((*arguments, "--json"))
+        environment = passphrase.make_environment(self.stack) | _STREAMING
+        descriptor = output.fileno()
+        with events.follow(descriptor, listener):
+            return run_attached(command, environment, descriptor, descriptor)
+
+    def _run_logged(self, arguments: tuple[str, ...], path: pathlib.Path) -> int:
+        # Pulumi hides --event-log behind this variable, although its automation API
+        # relies on it.
+        environment = passphrase.make_environment(self.stack)
+        environment["PULUMI_DEBUG_COMMANDS"] = "true"
+        command = self._command((*arguments, "--event-log", str(path)))
+        return run_attached(command, environment)
 
     def read(self, *arguments: str) -> Any:
         """Run a Pulumi command and return its JSON output, or None if the stack does not exist.
@@ -177,15 +205,14 @@ class Cli:
         """
         targets = [f"--target={urn}" for urn in urns]
         arguments = ("refresh", "--preview-only", "--json", *targets)
-        # Without this, Pulumi prints a summary that omits unhealthy resources.
-        variables = {"PULUMI_ENABLE_STREAMING_JSON_PREVIEW": "true"}
-        done = self._capture(arguments, "", variables=variables)
+        # Without streaming, Pulumi prints a summary that omits unhealthy resources.
+        done = self._capture(arguments, "", variables=_STREAMING)
         lines = done.stdout.split("\n")
-        events = [json.loads(line) for line in lines if line.startswith("{")]
-        messages = [event.get("diagnosticEvent", {}) for event in events]
+        received = [json.loads(line) for line in lines if line.startswith("{")]
+        messages = [event.get("diagnosticEvent", {}) for event in received]
         if not any(message.get("severity") == "error" for message in messages):
             self._require_success(done, arguments)
-        return events
+        return received
 
     def write(self, data: Any, *arguments: str) -> None:
         """Run a Pulumi command with JSON on stdin, or raise a `ToolError` with its error."""
@@ -277,13 +304,11 @@ def read_history(pulumi: Cli) -> Iterator[dict[str, Any]]:
             return
 
 
-def list_warnings(preview: Mapping[str, Any]) -> list[str]:
-    """List the warnings in the output of `pulumi preview --json`."""
-    return [
-        _COLOR.sub("", entry["message"]).strip().removeprefix("warning: ")
-        for entry in preview.get("diagnostics") or ()
-        if entry["severity"] == "warning"
-    ]
+def _drop_debug_lines(path: pathlib.Path) -> None:
+    """Remove the debug lines from an event log. The Docker provider logs its credentials."""
+    lines = path.read_bytes().splitlines(keepends=True)
+    kept = [line for line in lines if b'"severity":"debug"' not in line]
+    path.write_bytes(b"".join(kept))
 
 
 def find_event_log(
@@ -321,11 +346,11 @@ def read_report(path: pathlib.Path, code: int = 0) -> Report:
 
     for line in path.read_text(encoding="utf-8", errors="replace").splitlines():
         try:
-            event = json.loads(line)
+            event = json.loads(line) if line.startswith("{") else {}
         except json.JSONDecodeError:
             # A killed Pulumi leaves half a line.
             continue
-        ended = event.get("timestamp", 0)
+        ended = event.get("timestamp", ended)
         if ended and not started:
             started = ended
 
@@ -338,9 +363,11 @@ def read_report(path: pathlib.Path, code: int = 0) -> Report:
             urn = said.get("urn", "")
             errors.append(Error(urn, said["message"]))
 
+        # A component that registers no outputs never reports its success.
+        applied = begun if _declares_component(begun or succeeded) else succeeded
         # A preview reports the same steps, marked as "planning".
-        if succeeded and not succeeded.get("planning"):
-            step = succeeded["metadata"]
+        if applied and not applied.get("planning"):
+            step = applied["metadata"]
             # Like Pulumi's own summary, do not count the stack itself.
             is_stack = step["type"] == "pulumi:pulumi:Stack"
             if not is_stack and step["op"] in _VERBS:
@@ -361,14 +388,20 @@ def read_report(path: pathlib.Path, code: int = 0) -> Report:
     return Report(code, errors, changes, steps, started, ended)
 
 
+def _declares_component(event: Mapping[str, Any]) -> bool:
+    declared = event.get("metadata", {}).get("new")
+    return bool(declared) and not declared.get("custom")
+
+
 def run_attached(
     command: Sequence[str],
     environment: Mapping[str, str],
     output: int | None = None,
+    errors: int | None = None,
 ) -> int:
     """Run a command on the user's terminal and return its exit code.
 
-    If `output` is given, stdout is redirected to that file descriptor. Ctrl-C reaches
+    `output` and `errors` are file descriptors that replace stdout and stderr. Ctrl-C reaches
     the command directly. SIGTERM and SIGHUP terminate the command first, then this
     process.
     """
@@ -388,6 +421,7 @@ def run_attached(
                     command,
                     env=environment,
                     stdout=output,
+                    stderr=errors,
                 )
             )
             if received:

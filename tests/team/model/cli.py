@@ -258,7 +258,10 @@ class Command:
         if options.expect_no_changes and report.steps:
             report.error("", "no changes were expected but changes occurred")
 
-        if options.json:
+        if options.json and os.environ.get("PULUMI_ENABLE_STREAMING_JSON_PREVIEW"):
+            for event in report.list_events():
+                self._print(event)
+        elif options.json:
             self._print(report.make_json())
         else:
             self._stdout += report.make_text()

@@ -233,8 +233,7 @@ class Run:
         self._store(old, new)
         if new.get("initErrors"):
             raise kit.ResourceError(*new["initErrors"])
-        if operation != "same":
-            self.report.add_step(operation, old, new)
+        self.report.add_step(operation, old, new, diff.detailed_diff or ())
         return new
 
     def _store(self, old, new):

@@ -12,15 +12,24 @@ class Report:
         self.is_preview = is_preview
         self.steps = []
         self.diagnostics = []
+        self._events = []
 
     @property
     def has_failed(self):
         return any(item["severity"] == "error" for item in self.diagnostics)
 
-    def add_step(self, operation, old, new):
+    def add_step(self, operation, old, new, paths=()):
         entry = new or old
         step = {"op": operation, "urn": entry["urn"], "type": entry["type"]}
-        self.steps.append(step | {"oldState": old, "newState": new})
+        if operation != "same":
+            self.steps.append(step | {"oldState": old, "newState": new})
+
+        step |= values.mask({"old": old, "new": new})
+        step["detailedDiff"] = {path: {} for path in paths}
+        is_replacement = operation == "create-replacement"
+        for name in [operation, "replace"] if is_replacement else [operation]:
+            event = {"metadata": step | {"op": name}, "planning": self.is_preview}
+            self._events += [{"resourcePreEvent": event}, {"resOutputsEvent": event}]
 
     def log(self, severity, urn, message):
         self.diagnostics.append({"severity": severity, "urn": urn, "message": message})
@@ -64,12 +73,8 @@ class Report:
         }
 
     def list_events(self):
-        events = []
-        for step in self.steps:
-            metadata = {key: step[key] for key in ("op", "urn", "type")}
-            event = {"metadata": metadata, "planning": self.is_preview}
-            events.append({"resOutputsEvent": event})
+        events = list(self._events)
         for item in self.diagnostics:
             colored = f"<{{%reset%}}>{item['message']}<{{%reset%}}>\n"
             events.append({"diagnosticEvent": item | {"message": colored}})
-        return events
+        return [*events, {"summaryEvent": {"isPreview": self.is_preview}}]

@@ -106,14 +106,16 @@ def test_a_secret_in_the_outputs_is_not_shown(name, monkeypatch, capsys):
     report = pulumi_cli.Report(
         0, changes=[pulumi_cli.Change("updated", MACHINE["urn"])]
     )
-    monkeypatch.setattr(pulumi, "run_with_report", lambda *_: report)
+    monkeypatch.setattr(pulumi, "run_with_report", lambda *_, listener: report)
     machines = test_inspection.make_machines("manager-0")
     if name == "status":
         # It shows the outputs if no manager answers.
         machines.kill("manager-0")
 
     connect = test_inspection.connect_to(machines)
-    commands.load(name).run(open_stack(pulumi, connect=connect))
+    # The summary of `up` does not list the images.
+    options = {"verbose": True} if name == "up" else {}
+    commands.load(name).run(open_stack(pulumi, connect=connect), **options)
 
     shown = capsys.readouterr()
     assert True in pulumi.exports

@@ -44,7 +44,7 @@ def older_role(tmp_path, monkeypatch):
 
 
 def test_the_first_line_of_an_update_says_that_the_role_is_older(older_role, capsys):
-    up.run(open_stack(make_pulumi(), AZURE))
+    up.run(open_stack(make_pulumi(), AZURE), ask=False)
 
     assert capsys.readouterr().err.splitlines()[0] == (
         "Your role on Azure is older than this version, "

@@ -1,5 +1,6 @@
 """What the Makefile's commands ask of Pulumi and of the hosts, in the sandbox and on Azure."""
 
+import functools
 import itertools
 import json
 import os
@@ -91,7 +92,7 @@ def machines():
     ("command", "cloud", "expected"),
     [
         (up.run, SANDBOX, ["up --continue-on-error --yes --skip-preview"]),
-        (up.run, AZURE, ["up --continue-on-error"]),
+        (functools.partial(up.run, verbose=True), AZURE, ["up --continue-on-error"]),
         (preview.run, SANDBOX, ["preview"]),
         (refresh.run, SANDBOX, [f"refresh --yes --skip-preview {NO_BUILDS}"]),
         (refresh.run, AZURE, [f"refresh {NO_BUILDS}"]),
@@ -130,10 +131,10 @@ def test_up_says_that_a_further_host_gets_no_running_task(verbs, said, capsys):
     service = {"urn": "urn:s", "type": "swarm:index:Service", "inputs": inputs}
     pulumi = make_pulumi({"deployment": {"resources": [service]}})
     changes = [pulumi_cli.Change(verb, "swarm:index:SwarmNode::w") for verb in verbs]
-    pulumi.run_with_report = lambda *_: pulumi_cli.Report(0, changes=changes)
+    pulumi.run_with_report = lambda *_, listener: pulumi_cli.Report(0, changes=changes)
 
     assert up.run(open_stack(pulumi)) == 0
-    assert ("Swarm moves no running task" in capsys.readouterr().out) is said
+    assert ("Swarm does not move running tasks" in capsys.readouterr().out) is said
 
 
 @pytest.mark.parametrize(("succeeded", "code"), [(True, 0), (False, 1)])
@@ -172,7 +173,10 @@ def test_up_suggests_the_next_size_for_a_host_without_capacity(error, log, capsy
     pulumi.errors = [error]
 
     assert up.run(open_stack(pulumi)) == 7
-    assert capsys.readouterr().err == log
+    assert capsys.readouterr().err == (
+        f"The update failed.\n  Pulumi exited with code 7.\n{log}"
+        "No service is deployed yet.\nAfter fixing the cause, run 'make up'.\n"
+    )
 
 
 @pytest.mark.parametrize(

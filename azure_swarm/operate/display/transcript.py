@@ -1,0 +1,103 @@
+"""Shows the events of one Pulumi run, and keeps its plan and its errors for the result."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from azure_swarm.operate.display import plans, progress, screen, service_changes, tokens
+from azure_swarm.operate.stack import events, state
+
+_LABELS = {events.Severity.NOTE: "Note", events.Severity.WARNING: "Warning"}
+_GENERIC_ERRORS = ("update failed", "preview failed")
+_STOPPING = screen.Row(
+    "Stopping",
+    "Waiting for the running steps to end. Press Ctrl-C again to stop immediately.",
+)
+
+
+class Transcript:
+    """A listener for Pulumi's events.
+
+    `shown` has the notes and warnings of earlier runs, which are not printed again.
+    """
+
+    def __init__(
+        self,
+        output: screen.Screen,
+        prices: Mapping[str, Any],
+        shown: dict[str, events.Severity],
+    ) -> None:
+        self.plan: plans.Plan | None = None
+        self.errors: list[str] = []
+        self.is_interrupted = False
+        self._screen = output
+        self._prices = prices
+        self._shown = shown
+        self._progress = progress.Progress(output)
+        self._planned: list[events.Step] = []
+        self._secret_notes: list[events.Message] = []
+        self._has_fatal_error = False
+
+    def __call__(self, received: Sequence[events.Event]) -> None:
+        for event in received:
+            match event:
+                case events.Step(is_planned=True, phase=events.Phase.STARTED):
+                    self._planned.append(event)
+                case events.Step(is_planned=False):
+                    self._progress.add_step(event)
+                case events.Message():
+                    self._add_message(event)
+                case events.Milestone.PREVIEW_ENDED:
+                    self._show_plan()
+                case events.Milestone.INTERRUPTED if not self.is_interrupted:
+                    self.is_interrupted = True
+                    self._screen.add(_STOPPING)
+        self._progress.refresh()
+
+    def _show_plan(self) -> None:
+        # The plan of a failed preview is incomplete.
+        if not self.errors and not self.is_interrupted:
+            self.plan = plans.Plan(self._planned, self._secret_notes, self._prices)
+            for row in self.plan.list_rows():
+                self._screen.add(row)
+
+    def _add_message(self, message: events.Message) -> None:
+        text = _name_resource(message)
+        match message.severity:
+            case events.Severity.PROGRESS:
+                self._progress.add_detail(message)
+            case events.Severity.OUTPUT:
+                self._add_output(text)
+            case events.Severity.ERROR:
+                self._add_error(text)
+            case events.Severity.NOTE if service_changes.SECRET_NOTE.search(text):
+                self._secret_notes.append(message)
+            case _:
+                self._show_once(message.severity, text)
+
+    def _add_output(self, line: str) -> None:
+        """Handle a line of Pulumi's stderr. A fatal error continues until Pulumi exits."""
+        self._has_fatal_error |= line.startswith("error: ")
+        if self._has_fatal_error:
+            self._add_error(line.removeprefix("error: "))
+        elif line.startswith("warning: "):
+            self._show_once(events.Severity.WARNING, line.removeprefix("warning: "))
+        else:
+            self._show_once(events.Severity.NOTE, line)
+
+    def _add_error(self, text: str) -> None:
+        is_redundant = self.errors and text in _GENERIC_ERRORS
+        if text not in self.errors and not is_redundant:
+            self.errors.append(text)
+
+    def _show_once(self, severity: events.Severity, text: str) -> None:
+        if text not in self._shown:
+            self._shown[text] = severity
+            self._screen.add(screen.Row(_LABELS[severity], text))
+
+
+def _name_resource(message: events.Message) -> str:
+    """Return a message's text, preceded by its resource unless the text quotes that name."""
+    name = state.get_name(message.urn)
+    if not name or f"::{tokens.STACK}::" in message.urn or f"'{name}'" in message.text:
+        return message.text
+    return f"{name}: {message.text}"

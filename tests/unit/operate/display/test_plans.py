@@ -1,0 +1,118 @@
+"""The rules for downtime, ports and costs. tests/team/test_summaries.py uses real previews."""
+
+import pytest
+
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.display import plans, tokens
+from azure_swarm.operate.stack import events
+
+IMAGE = ["spec.TaskTemplate.ContainerSpec.Image"]
+GROUP = "azure-native:network:NetworkSecurityGroup"
+ADDRESS = "azure-native:network:PublicIPAddress"
+RULE = {
+    "access": "Allow",
+    "direction": "Inbound",
+    "protocol": "Tcp",
+    "sourceAddressPrefix": "203.0.113.0/24",
+    "destinationPortRange": "22",
+}
+
+
+def make_step(operation, token, name, **fields):
+    return events.Step(operation, f"urn:pulumi:dev::notes::{token}::{name}", **fields)
+
+
+def make_service(operation, mode, **update):
+    inputs = {"spec": {"Mode": mode, "UpdateConfig": update, "TaskTemplate": {}}}
+    fields = {"old": inputs, "new": inputs, "paths": IMAGE}
+    return make_step(operation, tokens.SERVICE, "notes_web", **fields)
+
+
+def make_node(operation):
+    return make_step(operation, tokens.NODE, "worker-0", old={"host": "worker-0"})
+
+
+def replicas(number):
+    return {"Replicated": {"Replicas": number}}
+
+
+def make_plan(*steps):
+    return plans.Plan(steps, [], settings_files.read_prices())
+
+
+@pytest.mark.parametrize(
+    ("service", "has_downtime"),
+    [
+        (make_service("update", replicas(1)), True),
+        (make_service("update", replicas(1), Order="start-first"), False),
+        (make_service("update", replicas(2)), False),
+        (make_service("update", replicas(2), Parallelism=2), True),
+        (make_service("update", replicas(5), Parallelism=0), True),
+        (make_service("update", replicas(0)), False),
+        (make_service("update", {"Global": {}}), True),
+        (make_service("update", {"ReplicatedJob": {}}), False),
+        (make_service("replace", replicas(2), Order="start-first"), True),
+        (make_service("same", replicas(1)), False),
+    ],
+)
+def test_a_service_has_downtime_if_all_its_tasks_stop_together(service, has_downtime):
+    plan = make_plan(service, make_node("same"))
+
+    assert ("notes_web" in plan.downtime) == has_downtime
+
+
+def test_an_unchanged_single_task_may_stop_when_a_host_is_drained():
+    plan = make_plan(make_service("same", replicas(1)), make_node("delete"))
+
+    assert plan.downtime == {
+        "notes_web": "It stops while it moves, if it runs on worker-0."
+    }
+
+
+def test_a_port_that_moves_to_another_service_has_downtime():
+    inputs = {"spec": {"EndpointSpec": {"Ports": [{"PublishedPort": 80}]}}}
+    plan = make_plan(
+        make_step("delete", tokens.SERVICE, "old", old=inputs),
+        make_step("create", tokens.SERVICE, "new", new=inputs),
+    )
+
+    assert list(plan.downtime) == ["old", "port 80/tcp"]
+    assert plan.closed == []
+
+
+@pytest.mark.parametrize(
+    ("rules", "opened"),
+    [
+        ([RULE, RULE | {"sourceAddressPrefix": "*"}], [("*", "22/tcp")]),
+        ([RULE | {"access": "Deny", "destinationPortRange": "80"}], []),
+        ([RULE | {"sourceAddressPrefix": events.UNKNOWN}], [("[unknown]", "22/tcp")]),
+        (events.UNKNOWN, [("[unknown]", "[unknown]")]),
+    ],
+)
+def test_a_port_opens_for_each_new_source(rules, opened):
+    inputs = {"old": {"securityRules": [RULE]}, "new": {"securityRules": rules}}
+
+    assert make_plan(make_step("update", GROUP, "hosts", **inputs)).opened == opened
+
+
+@pytest.mark.parametrize("kind", ["compute:VirtualMachine", "sql:Server"])
+def test_a_resource_without_a_known_price_is_named(kind):
+    step = make_step("create", f"azure-native:{kind}", "own", new={"a": events.UNKNOWN})
+
+    assert make_plan(step).list_rows()[-1].text.endswith("without a known price: own.")
+
+
+def test_a_retained_resource_is_not_called_deleted_and_keeps_its_cost():
+    plan = make_plan(make_step("delete", ADDRESS, "ip", old={"a": 1}, is_retained=True))
+
+    assert ("Forget", f"{ADDRESS} ip") in plan.list_rows()
+    assert plan.cost.after == plan.cost.before > 0
+
+
+def test_a_deletion_that_a_failed_update_left_is_listed():
+    plan = make_plan(
+        make_step("same", ADDRESS, "ip"),
+        make_step("delete-replaced", ADDRESS, "ip"),
+    )
+
+    assert ("Delete", f"{ADDRESS} ip") in plan.list_rows()
