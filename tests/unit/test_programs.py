@@ -14,7 +14,6 @@ from tests import components_page, goldens
 _ROOT = pathlib.Path(__file__).parents[2]
 _EXAMPLES = sorted((_ROOT / "examples").glob("*/__main__.py"))
 _PAGE = "docs/programs.md"
-# Releases have a program in their README, too.
 HEADINGS = {"README.md": "## Your own program", _PAGE: "## Test it"}
 
 
@@ -61,8 +60,9 @@ def run_tests(folder):
     )
 
 
-def test_the_documented_program_passes_its_tests(tmp_path):
-    write_program(_ROOT, _PAGE, tmp_path)
+@pytest.mark.parametrize("document", HEADINGS)
+def test_the_documented_program_passes_its_tests(document, tmp_path):
+    write_program(_ROOT, document, tmp_path)
 
     done = run_tests(tmp_path)
 
