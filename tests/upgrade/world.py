@@ -109,6 +109,9 @@ class _Repository:
     def __init__(self, registry: str, name: str, *_options: Any) -> None:
         self._image = f"{registry}/{name}"
 
+    def find_manifest(self, reference: str) -> None:
+        """Return no manifest, because these images have no content."""
+
     def find_digest(self, reference: str) -> str:
         """Return the digest that a tag means."""
         return (
