@@ -1,17 +1,19 @@
 """Prepares a run of Pulumi: selects the stack, and chooses the options."""
 
+import concurrent.futures
 import contextlib
 import os
 import re
 import sys
 
 from azure_swarm import operate
-from azure_swarm.operate import terminal
+from azure_swarm.operate import clouds, terminal
 from azure_swarm.operate.stack import backends, passphrase, pulumi_cli, state
 from azure_swarm.operate.stacks import Stack
 
 # Pulumi adds one of these keys to the stack's file when it creates the stack.
 _CREATED = re.compile(rb"\b(encryptionsalt|encryptedkey):")
+_SELECT = ("stack", "select", "--create")
 
 
 def select_stack(stack: Stack) -> int:
@@ -20,9 +22,14 @@ def select_stack(stack: Stack) -> int:
     A missing stack is created. On Azure this needs confirmation, and a `ToolError` is
     raised if the creation is refused.
     """
-    if stack.cloud.is_real and _find_state(stack) is None:
-        _confirm_creation(stack)
-    code = stack.run("stack", "select", "--create")
+    # An earlier step may have cached the state, and then waited minutes for a firewall.
+    stack.forget_state()
+    if _exists(stack):
+        code = _select_and_load(stack)
+    else:
+        if stack.cloud.is_real:
+            _confirm_creation(stack)
+        code = stack.run(*_SELECT)
     if code == 0 and stack.cloud.is_real:
         passphrase.ask_if_used(stack.name, stack.cloud.find_settings_file(stack.name))
 
@@ -62,6 +69,26 @@ def make_init_command(stack: Stack) -> str:
     """Return the command that creates the stack in the current backend."""
     # `stack init` takes the stack's name as an argument.
     return stack.hints.pulumi("stack init").replace(" init -s ", " init ")
+
+
+def _exists(stack: Stack) -> bool:
+    """True if the stack is known to exist. On Azure, this check caches its state."""
+    if stack.cloud.is_real:
+        return _find_state(stack) is not None
+    sandbox = clouds.Sandbox(stack.project).home
+    return sandbox.is_backend(os.environ) and sandbox.has_stack(stack.name)
+
+
+def _select_and_load(stack: Stack) -> int:
+    """Select an existing stack, and meanwhile read its state unless it is cached."""
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        # A failed read caches nothing, so the next read reports the error.
+        loading = pool.submit(stack.public.load)
+        code = stack.pulumi.run(*_SELECT)
+    if not loading.exception() and loading.result() is None:
+        # The stack with this name belongs to another project in the same sandbox.
+        stack.forget_state()
+    return code
 
 
 def _find_state(stack: Stack) -> object:
