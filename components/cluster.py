@@ -408,8 +408,9 @@ class Cluster:
 
         if automation.USE_PORT in self._applications.ports:
             raise inputs.ComponentError(
-                f"No service may publish port {automation.USE_PORT} while one has a "
-                "schedule or a cpu-target, since the hosts use it then."
+                f"No service may publish port {automation.USE_PORT} while any service has "
+                "a schedule or a cpu-target, because the hosts need that port for these "
+                "features."
             )
         return True
 

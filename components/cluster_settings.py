@@ -59,7 +59,7 @@ class CommonOptions(inputs.Options, abc.ABC):
         usable = self.registry_accounts.keys() - {names.DOCKER_HUB}
         if self.registry_server and self.registry_server not in usable:
             expected = (
-                "a registry other than docker.io with an account in registryAccounts"
+                "a registry other than docker.io with credentials in registryAccounts"
             )
             yield inputs.Conflict("registry_server", expected, self.registry_server)
 
@@ -81,18 +81,21 @@ class ClusterSettings(inputs.Options):
         """List warnings about risky host placement and about settings that have no effect."""
         yield from self.plan.list_warnings()
         if self.plan.availability_sets and self.plan.zones:
-            yield "availabilitySets has no effect with zones, which keep hosts apart by themselves."
+            yield (
+                "availabilitySets has no effect with zones, "
+                "which already put hosts in separate fault domains."
+            )
         if self.registry.registry_rotation and self.stack.registry_server:
             yield (
-                "registryRotation has no effect on registryServer: "
-                "change its account in registryAccounts."
+                "registryRotation has no effect on registryServer. "
+                "Change its credentials in registryAccounts."
             )
         wants_bastion = self.access.access == options.AccessKind.BASTION
         if wants_bastion and self.access.proxy_command:
-            yield "access has no effect with proxyCommand: there is no Azure Bastion."
+            yield "access has no effect with proxyCommand, so no Azure Bastion is created."
         for field in self.sites.list_unused():
             result = (
-                "the zone gets no records" if field == "dns_zone" else "no proxy runs"
+                "no DNS records are created" if field == "dns_zone" else "no proxy runs"
             )
             yield f"{make_key(field)} has no effect while sites is off: {result}."
 

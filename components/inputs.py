@@ -270,7 +270,7 @@ def show(value: object) -> str:
     if value is None:
         return "nothing"
     if isinstance(value, pulumi.Output):
-        return "an output, which a preview does not know"
+        return "an output, whose value is unknown during a preview"
     if isinstance(value, pulumi.Resource):
         return describe(type(value))
     text = repr(value)

@@ -25,8 +25,10 @@ _DISK_TYPES = ("StandardSSD_LRS", "Premium_LRS")
 _AZURE_ADDRESSES = 5
 _HOST_KEY = "BEGIN PRIVATE KEY"
 _PRIVATE_KEY = re.compile("PRIVATE KEY-----|PuTTY-User-Key-File")
-_PUBLIC_KEY = "a whole public key, such as the line in ~/.ssh/id_ed25519.pub"
-_OPERATOR_NAMES = "a map by names of at most 64 letters, digits and @._-, such as alice"
+_PUBLIC_KEY = "a complete public key, such as the line in ~/.ssh/id_ed25519.pub"
+_OPERATOR_NAMES = (
+    "a map whose keys are names of at most 64 letters, digits and @._-, such as alice"
+)
 
 
 class AccessKind(enum.StrEnum):
@@ -181,7 +183,7 @@ class AccessOptions(inputs.Options):
                 if not ssh_keys.is_public_key(line):
                     yield inputs.Conflict(field, _PUBLIC_KEY, line)
                 elif owner != name:
-                    yield inputs.Conflict(field, f"another key than {owner}'s", line)
+                    yield inputs.Conflict(field, f"different from {owner}'s key", line)
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)

@@ -99,7 +99,10 @@ def host_name(longest: int = LONGEST_HOST_NAME) -> Rule:
 
     The name plus its generation suffix is used as a DNS label and as the VM's computer name.
     """
-    expected = f"lower-case letters, digits and '-', a letter first, at most {longest} characters"
+    expected = (
+        "lowercase letters, digits and '-', starting with a letter, "
+        f"at most {longest} characters"
+    )
     return matches(rf"(?=.{{1,{longest}}}\Z)[a-z]([a-z0-9-]*[a-z0-9])?", expected)
 
 
@@ -124,12 +127,12 @@ label = matches(
 )
 repository = matches(
     r"[a-z0-9]+((\.|_|__|-+|/)[a-z0-9]+)*",
-    "lower-case words joined by '/', '-', '_' or '.', such as 'shop/web'",
+    "lowercase words joined by '/', '-', '_' or '.', such as 'shop/web'",
 )
 probe_path = matches("/[!-~]*", "a path that begins with '/', such as '/ready'")
 group_name = matches(
     r"[\w.()-]{0,89}[\w()-]",
-    "at most 90 letters, digits and any of '._()-', no '.' last",
+    "at most 90 letters, digits and any of '._()-', not ending with '.'",
 )
 registry = matches(
     r"(?=.*[.:])[A-Za-z0-9][A-Za-z0-9.-]*(:[0-9]+)?",
@@ -150,11 +153,11 @@ image_pattern = matches(
     "a pattern of full names such as '*', 'docker.io/*' or 'docker.io/library/redis'",
 )
 variable_name = matches(r"[\w.-]+", "a map with names such as 'DOMAIN'")
-registry_account = matches("[^:]+:.+", "an account such as 'user:password'")
+registry_account = matches("[^:]+:.+", "credentials such as 'user:password'")
 registry_name = matches("([a-zA-Z0-9]{5,50})?", "5 to 50 letters and digits")
 vault_name = matches(
     "((?!.*--)[a-zA-Z][a-zA-Z0-9-]{1,22}[a-zA-Z0-9])?",
-    "3 to 24 letters, digits and single '-', a letter first, no '-' last",
+    "3 to 24 letters, digits and single '-', starting with a letter and not ending with '-'",
 )
 secret_name = matches(
     "[a-zA-Z0-9-]{1,127}",
@@ -188,7 +191,7 @@ def not_empty(values: object) -> str | None:
 
 def distinct(values: Collection[object]) -> str | None:
     """Require a list without duplicates."""
-    return None if len(set(values)) == len(values) else "a list without repetitions"
+    return None if len(set(values)) == len(values) else "a list without duplicates"
 
 
 def at_most(
@@ -233,7 +236,7 @@ def day(text: str) -> str | None:
         valid = not text or datetime.date.fromisoformat(text).isoformat() == text
     except ValueError:
         valid = False
-    return None if valid else "a day such as '2027-11-30'"
+    return None if valid else "a date such as '2027-11-30'"
 
 
 def first_day(date: datetime.date) -> str | None:
@@ -250,7 +253,7 @@ def log_retention(days: int) -> str | None:
 
 application_name = matches(
     compose.STACK_NAME,
-    "a name of lower-case letters, digits and '-'",
+    "a name of lowercase letters, digits and '-'",
 )
 
 
@@ -260,7 +263,7 @@ def application(text: str) -> str | None:
     if match is None:
         return (
             "name=compose file, such as 'shop=../compose.yaml', "
-            "the name of lower-case letters, digits and '-'"
+            "with a name of lowercase letters, digits and '-'"
         )
     if not pathlib.Path(match[2]).is_file():
         return "the path of a compose file that exists"
@@ -287,7 +290,7 @@ def variable_value(value: object) -> str | None:
 
 def secret_value(value: object) -> str | None:
     """Require a non-empty value, because Swarm rejects empty secrets."""
-    return "a text that is not empty" if value == "" else None
+    return "a non-empty string" if value == "" else None
 
 
 def alertmanager_config(text: str) -> str | None:

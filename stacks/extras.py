@@ -82,7 +82,7 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
 def _create_backups(options: backups.BackupOptions, deployed: cluster.Cluster) -> None:
     """Create the data disk's backup schedule, and a backup alert if `notify` is set."""
     if deployed.disk is None:
-        pulumi.info("Backups begin once a service has a volume on the disk.")
+        pulumi.info("Backups begin once a service has a volume on the data disk.")
         return
 
     schedule_args: sdk.BackupScheduleArgs = {

@@ -44,7 +44,8 @@ def deploy(
     if any(options.list_lockouts(settings.access)):
         command = validators.allow_own_address(pulumi.get_stack())
         pulumi.warn(
-            f"operatorNetworks lets nobody in. To allow your own address, run: {command}"
+            "operatorNetworks does not allow anyone to connect to the hosts. "
+            f"To allow your own IP address, run: {command}"
         )
 
     args = make_arguments(settings)

@@ -123,14 +123,16 @@ class Settings(cluster_settings.ClusterSettings):
                 "" if self.defaults.alerts_on_outages else ", and defaultsVersion to 2"
             )
             yield (
-                f"Stack {pulumi.get_stack()} is protected, but Azure tells nobody of an outage. "
-                f"Set notify to a webhook URL or an e-mail address{version} (docs/monitoring.md)."
+                f"Stack {pulumi.get_stack()} is protected, "
+                "but nobody is alerted about an outage. "
+                f"Set notify to a webhook URL or an e-mail address{version}."
             )
         is_mail = self.backups.notify and not self.backups.has_webhook
         if is_mail and self.hosts.monitoring and not self.stack.alertmanager_config:
             yield (
-                "The address in notify gets no alerts of monitoring, which has no mail "
-                "server: name one in alertmanagerConfig, or set notify to a webhook."
+                "The e-mail address in notify does not receive alerts from monitoring, "
+                "because no mail server is configured. "
+                "Configure one in alertmanagerConfig, or set notify to a webhook."
             )
         if self.vault.key_vault_name and not self.vault.secret_expiry:
             yield "keyVaultName has no effect without secretExpiry: there is no key vault."
@@ -149,9 +151,7 @@ class Settings(cluster_settings.ClusterSettings):
 
         applications = list(self.stack.compose_files)
         if MONITORING in applications:
-            reason = (
-                f"without the name {MONITORING}, which the setting of this name uses"
-            )
+            reason = f"without the name {MONITORING}, which a built-in application uses"
             yield inputs.Conflict("applications", reason, applications)
         if all(host.drained for host in self.plan.hosts if host.role == "manager"):
             reason = (

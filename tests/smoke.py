@@ -146,7 +146,9 @@ class Smoke:
         assert self._env.count_orders("PUT", "orders/customer/later-order") == 2
         self._env.configure(storageHost="worker-0")
         output = self._env.make("up")
-        assert "moving the disk to worker-0-" in output, f"{output}\nNo disk has moved."
+        assert "moving the data disk to worker-0-" in output, (
+            f"{output}\nNo disk has moved."
+        )
         assert self._env.count_orders() == 2, f"{output}\nThe move has lost orders."
         return output
 

@@ -132,15 +132,15 @@ def rule(text: str) -> str | None:
     offer = image.reference.get("offer", "").lower()
     sku = image.reference.get("sku", "").lower()
     if publisher.startswith(_WINDOWS):
-        return "an image of Linux"
+        return "a Linux image"
 
     old_offer = f"{publisher}:{offer}".startswith(_FIRST_GENERATION)
     old_sku = old_offer and "gen2" not in sku and not image.arm
     first_generation = "gen1" in sku or old_sku
     if first_generation and image.trusted_launch:
         return (
-            "an image of generation 2, such as Debian:debian-13:13-gen2:latest: "
-            "Azure launches no other one trusted"
+            "a generation 2 image, such as Debian:debian-13:13-gen2:latest, "
+            "which Trusted Launch requires"
         )
     return None
 
@@ -151,8 +151,8 @@ def check_size(size: str, text: str) -> str | None:
     if arm is None or arm is sizes.is_arm(size):
         return None
     if arm:
-        return "a size with Arm processors (with the letter p), like the image"
-    return "a size with x64 processors (no letter p), like the image"
+        return "a size with the Arm architecture (with the letter p), like the image"
+    return "a size with the x64 architecture (no letter p), like the image"
 
 
 def check_launch(size: str, text: str) -> str | None:
@@ -163,7 +163,7 @@ def check_launch(size: str, text: str) -> str | None:
         return f"a size with Trusted Launch, such as {example}"
     second_generation = "gen2" in image.reference.get("sku", "")
     if second_generation and not sizes.boots_second_generation(size):
-        return "a size for images of generation 2, such as Standard_D2as_v5"
+        return "a size that supports generation 2 images, such as Standard_D2as_v5"
     return None
 
 

@@ -25,7 +25,7 @@ _SKUS = (
 _SELECTED = "{subscriptionId}"
 _ASK_SECONDS = 15
 _REGIONAL_QUOTA = "cores"
-_REQUEST = "request more on the page Quotas of Azure's portal"
+_REQUEST = "request more on the Quotas page of the Azure portal"
 
 Problem = tuple[str, str]
 """The reason why Azure will refuse some machines, and the remedy."""
@@ -133,7 +133,7 @@ class Offers:
         if machine.zone and machine.zone not in size.zones:
             return f"{refusal} in zone {machine.zone} of {self.location}"
         if machine.trusted and not size.trusted:
-            return f"Azure has no Trusted Launch for {machine.size}"
+            return f"Azure does not support Trusted Launch for {machine.size}"
         return ""
 
     def _find_lack_of_quota(self, quota: str, machines: Sequence[Machine]) -> str:
@@ -147,7 +147,7 @@ class Offers:
         if found is None or needed <= found.free:
             return ""
         return (
-            f"Your quota '{found.title}' has {found.free} free in {self.location}, "
+            f"Your quota '{found.title}' has {found.free} vCPUs free in {self.location}, "
             f"but {_join(machines)} need {needed}"
         )
 

@@ -51,9 +51,10 @@ def list_ends(token: str, inputs: Mapping[str, Any]) -> Iterator[End]:
     """List what ends of a resource."""
     if day := _find_day(_API_VERSIONS, token):
         advice = (
-            "Azure then refuses to read, change or delete it. An up moves the vault of "
-            "secretExpiry to a newer version. For a vault of your own, upgrade "
-            "pulumi-azure-native, or add its package keyvault v20260201."
+            "Azure then refuses to read, change or delete it. "
+            "Running 'up' moves the vault of secretExpiry to a newer version. "
+            "For a vault of your own, upgrade pulumi-azure-native, "
+            "or add its package keyvault v20260201."
         )
         yield End(day, "Key Vault's default API version", advice)
     if token != catalogue.MACHINE:

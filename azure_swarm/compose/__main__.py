@@ -45,7 +45,7 @@ def main(
         option = "--env-file" if options.env_file else "--profile"
         parser.error(
             f"argument --as-deployed: conflicts with {option}, "
-            "which the program does not have."
+            "which a deployment does not support."
         )
 
     # The process ends after one command, so collecting garbage would only take time.
@@ -68,7 +68,7 @@ def _make_parser(program: str) -> argparse.ArgumentParser:
         commands,
         "convert",
         _convert,
-        "print the Engine API specs as JSON; status 1 on a refusal",
+        "print the Engine API specs as JSON; exit with 1 if a file is invalid",
     )
     convert.add_argument(
         "--stack",
@@ -81,15 +81,15 @@ def _make_parser(program: str) -> argparse.ArgumentParser:
         commands,
         "check",
         _check,
-        "print refusals, or else warnings and harmless notes; status 1 on a refusal",
+        "print errors, or else warnings and harmless notes; exit with 1 if a file is invalid",
     )
 
     diff = _add_command(
         commands,
         "diff",
         _diff,
-        "print the differences in meaning between two files; "
-        "status 1 if there are any, 2 on a refusal",
+        "print the differences in meaning between two files; exit with 1 if there are any, "
+        "or 2 if a file is invalid",
     )
     diff.add_argument("old", type=pathlib.Path, metavar="A")
     diff.add_argument("new", type=pathlib.Path, metavar="B")
@@ -127,7 +127,7 @@ def _add_command(
     command.add_argument(
         "--dialect",
         choices=[dialect.value for dialect in model.Dialect],
-        help="how to read the files; by default what they need",
+        help="the compose dialect; detected from the files by default",
     )
     command.add_argument(
         "--env-file",
@@ -145,7 +145,7 @@ def _add_command(
     command.add_argument(
         "--as-deployed",
         action="store_true",
-        help="take no variables from the shell, like the program",
+        help="ignore the shell's environment variables, as a deployment does",
     )
     command.add_argument(
         "--variables",
@@ -178,7 +178,7 @@ def _add_command(
 
 def _read_stack(text: str) -> str:
     if not re.fullmatch(model.STACK_NAME, text):
-        expected = "at most 31 lower-case letters, digits and -, with a letter first"
+        expected = "at most 31 lowercase letters, digits and -, starting with a letter"
         raise argparse.ArgumentTypeError(f"must be {expected}; got {text!r}.")
     return text
 

@@ -60,8 +60,8 @@ def list_notices(project: model.Project) -> list[model.Notice]:
         ]
         if steps:
             reason = (
-                "has no effect, so connections to a name that is in use fail; "
-                f"{' and '.join(steps)}"
+                "has no effect, so connections to a hostname that a service relies on will "
+                f"fail. To fix that, {' and '.join(steps)}"
             )
             notice = dataclasses.replace(notice, reason=reason, is_harmless=False)
         elif names and notice.service not in project.services:

@@ -111,7 +111,7 @@ READINGS = (
         _runs_without_dotenv,
     ),
     Reading(
-        "security_opt now applies to {name}; to go on without, remove the key",
+        "security_opt now applies to {name}; to keep the previous behavior, remove the key",
         "Privileges",
         lambda service: service.gains(r"Privileges\.(?!CredentialSpec)"),
     ),
@@ -153,7 +153,7 @@ READINGS = (
         _has_mode_of_umask,
     ),
     Reading(
-        "the local folders of {name} now travel without leftovers such as .DS_Store",
+        "the local folders of {name} are now deployed without leftovers such as .DS_Store",
         r"Configs\[",
         _has_leftover,
     ),

@@ -73,5 +73,6 @@ def describe(character: str) -> str:
 def explain_pasted(character: str) -> str:
     """Return the predicate of a warning about a value with a pasted character."""
     return (
-        f"has {describe(character)}, which stays in it; if it was pasted, type it again"
+        f"has {describe(character)}, which is kept as part of the value. "
+        "If it was pasted by mistake, type the value again"
     )

@@ -200,16 +200,14 @@ def _add_security_option(
         privileges["Seccomp"] = _make_seccomp(project, value)
     elif kind == "apparmor":
         if value not in _APPARMOR:
-            raise errors.expected(
-                "a profile that a swarm can choose: unconfined", value
-            )
+            raise errors.expected("a profile that a swarm supports: unconfined", value)
         privileges["AppArmor"] = {"Mode": _APPARMOR[value]}
     elif kind == "label" and value == "disable":
         privileges.setdefault("SELinuxContext", {})["Disable"] = True
     elif kind == "label" and field in ("user", "role", "type", "level"):
         privileges.setdefault("SELinuxContext", {})[field.title()] = label
     else:
-        wanted = "an option of a swarm: no-new-privileges, seccomp, apparmor or label"
+        wanted = "an option that a swarm supports: no-new-privileges, seccomp, apparmor or label"
         raise errors.expected(wanted, text)
 
 
@@ -245,10 +243,7 @@ def _make_references(
         target = reference.get("target") or source
         identity = _identify_object(project, path, section, kind, source)
         if target in targets:
-            text = (
-                "must have a target of its own; "
-                f"another entry has {errors.show(target)} too."
-            )
+            text = f"must have a unique target; another entry has {errors.show(target)} too."
             raise project.refuse(path, text)
         targets.add(target)
 

@@ -242,8 +242,8 @@ def _make_build(project: model.Project, name: str) -> Build:
     for key, place in build.get("additional_contexts", {}).items():
         if place.startswith("service:"):
             text = (
-                "must be a folder or an address, "
-                f"since images are built apart from each other; got {place}."
+                "must be a folder or a URL, since images are built independently of each "
+                f"other; got {place}."
             )
             raise project.refuse((*path, "additional_contexts", key), text)
     if build.get("dockerfile") and build.get("dockerfile_inline"):
@@ -258,7 +258,7 @@ def _make_build(project: model.Project, name: str) -> Build:
             target = secret.get("target") or source
             secrets.append({"id": target, "src": file})
         else:
-            reason = "the builder reads secrets from files alone"
+            reason = "the builder reads secrets only from files"
             project.ignore((*path, "secrets", index), reason)
 
     args = {}
@@ -319,7 +319,10 @@ def _make_networks(project: model.Project) -> model.Section:
 
         driver = declaration.get("driver") or "overlay"
         if driver == "bridge":
-            reason = "a bridge does not connect nodes, so the network is an overlay"
+            reason = (
+                "a bridge network does not connect nodes, "
+                "so an overlay network is created instead"
+            )
             project.ignore(("networks", key, "driver"), reason, is_harmless=True)
             driver = "overlay"
 
@@ -424,8 +427,9 @@ def _read_data(project: model.Project, section: str, key: str) -> bytes:
         if variable not in project.options.environment:
             shown = errors.show(variable)
             text = (
-                f"names the environment variable {shown}, which is not set; a deployment "
-                "takes it from the setting variables or from .env, never from the shell."
+                f"names the environment variable {shown}, which is not set. "
+                "A deployment takes it from the setting variables or from .env, "
+                "never from the shell."
             )
             raise project.refuse(
                 (section, key, "environment"), text, ("variable", variable)
@@ -484,8 +488,8 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
             project.ignore((*path, "restart"), reason, is_harmless=True)
         elif service.get("restart") == "no" and _is_server(project, name):
             reason = (
-                "leaves this server down after a crash, and after its host restarts "
-                "or is replaced; remove the key unless the service runs once"
+                "leaves this server down after a crash, and after its host restarts or is "
+                "replaced. Remove the key unless the service is a one-off job"
             )
             project.warn((*path, "restart"), reason)
         action = deploy.get("update_config", {}).get("failure_action")
@@ -497,32 +501,32 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
                 place = ("deploy", "restart_policy", "condition")
                 advice = "any"
             reason = (
-                "leaves this server down if it exits with 0, as many do on a signal; "
-                f"use {advice} in place of on-failure, unless the service runs once"
+                "leaves this server down if it exits with 0, as many do on a signal. "
+                f"Use {advice} in place of on-failure, unless the service is a one-off job"
             )
             project.warn((*path, *place), reason)
         if _limits_restarts(policy) and _is_server(project, name):
             reason = (
-                f"leaves this server down after {policy['MaxAttempts']} restarts, even if "
-                "they are months apart; remove the key, or add window to count only "
-                "recent restarts"
+                f"leaves this server down after {policy['MaxAttempts']} restarts, "
+                "even if they are months apart. "
+                "Remove the key, or add window to count only recent restarts"
             )
             project.warn((*path, "deploy", "restart_policy", "max_attempts"), reason)
         if action == "rollback" and policy.get("Condition") == "none":
             reason = (
-                "undoes an update whose task ends within the time of monitor, even "
-                "with success; remove the key if the service runs once"
+                "rolls back an update whose task exits within the monitor period, "
+                "even successfully. Remove the key if the service is a one-off job"
             )
             project.warn((*path, "deploy", "update_config", "failure_action"), reason)
         for index, volume in enumerate(service.get("volumes", [])):
             mounted.add(volume.get("source"))
             for option in volume.get("ignored", []):
-                reason = f"is mounted without the option {option}, which a swarm lacks"
+                reason = f"is mounted without the option {option}, which a swarm does not support"
                 is_harmless = option in _HARMLESS_OPTIONS
                 project.warn((*path, "volumes", index), reason, is_harmless)
         for entry in service.get("extra_hosts", []):
             if ":" not in entry:
-                reason = f"loses {errors.show(entry)}, which has no address"
+                reason = f"ignores {errors.show(entry)}, which has no IP address"
                 project.warn((*path, "extra_hosts"), reason)
 
     joined = project.list_used_networks()

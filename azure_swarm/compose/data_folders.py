@@ -135,10 +135,9 @@ def warn_of_host_folders(project: model.Project) -> None:
             continue
         known.add(folder)
         reason = (
-            f"starts no task on a host without {folder}, such as a new one; use a named "
-            "volume without driver_opts, which can be on the disk for volumes and in "
-            "backups, or create the path with hostConfig "
-            "(azure-swarm's docs/host-config.md)"
+            f"prevents tasks from starting on a host without {folder}, such as a new host. "
+            "Use a named volume without driver_opts, which can be on the data disk and in "
+            "backups, or create the path with the setting hostConfig"
         )
         project.warn(path, reason)
 
@@ -186,14 +185,14 @@ def _declare_volume(
     for other in project.volumes:
         if other == key or project.object_name("volumes", other) == name:
             text = (
-                f"would become the volume {name}, which volumes.{other} declares; "
-                "mount that volume instead, or rename it."
+                f"would become the volume {name}, which volumes.{other} declares. "
+                "Mount that volume instead, or rename it."
             )
             raise project.refuse(path, text)
     project.volumes[key] = {}
     reason = (
-        f"becomes the named volume {name}, "
-        f"and nothing in the folder {local_folders.decode(relative)} of this machine travels"
+        f"becomes the named volume {name}. "
+        f"Files in the local folder {local_folders.decode(relative)} are not copied to it"
     )
     project.warn(path, reason, is_harmless)
     return key
@@ -215,6 +214,6 @@ def check_nesting(
             project.warn(path, f"does not share its files with the folder {other}")
         elif source not in data and (is_inside or source in folder.parents):
             raise errors.Refusal(
-                f"must not overlap the folder {other}; "
-                "put the two side by side, or mount the same folder."
+                f"must not overlap the folder {other}. "
+                "Put the two side by side, or mount the same folder."
             )

@@ -13,7 +13,7 @@ _TOKEN = re.compile(r"\*\*/?|\[[^]]*\]|\\?.")
 # What is private at the top of a context, or one folder below it.
 _PRIVATE = {
     ".env": "variables that may be passwords",
-    ".git": "git's history, which gives each clone another image",
+    ".git": "git's history, which makes the image differ between clones",
     ".sandbox": "the sandbox's keys and state, which change with each update",
 }
 

@@ -365,7 +365,7 @@ class _Builder:
         self._added += weight - 1
         written = self._weight - self._added
         if self._added > _ALIAS_ALLOWANCE + _ALIAS_FACTOR * written:
-            sentence = "the file is too large once its aliases are written out."
+            sentence = "the file is too large once its aliases are expanded."
             raise self._refuse(event, sentence)
         self._add(value, event)
 

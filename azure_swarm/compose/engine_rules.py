@@ -80,8 +80,8 @@ def find_refusals(project: model.Project) -> Refusals:
     for key in project.list_used_networks():
         if project.object_name("networks", key) == "ingress":
             text = (
-                "must not be ingress, which is the swarm's own; "
-                "ports are published there anyway."
+                "must not be ingress, which is reserved for the swarm's routing mesh. "
+                "Published ports use that network automatically."
             )
             yield ("networks", key), text
         declaration = project.networks.get(key, {})
@@ -168,8 +168,8 @@ def _check_container(service: dict[str, Any]) -> Refusals:
     for index, volume in enumerate(volumes):
         if volume.get("target") in targets:
             text = (
-                "must have a target of its own; "
-                f"another volume has {errors.show(volume['target'])} too."
+                "must have a unique target; another volume has "
+                f"{errors.show(volume['target'])} too."
             )
             yield ("volumes", index), text
         targets.add(volume.get("target"))
@@ -196,8 +196,8 @@ def _check_container(service: dict[str, Any]) -> Refusals:
         if not template or "{{" not in template:
             continue
         if fault := _find_fault(template):
-            advice = 'for the braces themselves, write {{"{{"}}'
-            yield path, f"is a template of the swarm, and {fault}; {advice}."
+            advice = 'for literal braces, write {{"{{"}}'
+            yield path, f"is read as a Go template by the swarm, and {fault}; {advice}."
 
 
 def _find_fault(template: str) -> str:
@@ -293,13 +293,13 @@ def find_hindrances(project: model.Project) -> Refusals:
             target = volume.get("target", "")
             kind = volume.get("type", "volume")
             if not target.startswith(("/", "{{")) and kind != "npipe":
-                text = f"{errors.show(target)} is no absolute path in the container"
+                text = f"{errors.show(target)} is not an absolute path in the container"
                 yield (*path, "volumes", index), text
             if target == "/":
                 yield (*path, "volumes", index), "it would hide all files of the image"
             is_anonymous = kind == "volume" and not volume.get("source")
             if is_anonymous and volume.get("read_only"):
-                text = "a volume without a name is empty, so it cannot be read-only"
+                text = "an anonymous volume is empty, so it cannot be read-only"
                 yield (*path, "volumes", index), text
 
         for port in service.get("ports", []):
@@ -309,11 +309,11 @@ def find_hindrances(project: model.Project) -> Refusals:
 
         directory = service.get("working_dir")
         if directory and not directory.startswith("/"):
-            text = f"{errors.show(directory)} is no absolute path in the container"
+            text = f"{errors.show(directory)} is not an absolute path in the container"
             yield (*path, "working_dir"), text
 
         if service.get("isolation", "").lower() not in ("", "default"):
-            yield (*path, "isolation"), "only Windows has it"
+            yield (*path, "isolation"), "only Windows supports it"
 
         check = service.get("healthcheck", {})
         test = None if check.get("disable") else check.get("test")
@@ -321,7 +321,9 @@ def find_hindrances(project: model.Project) -> Refusals:
             text = "a list must begin with CMD, CMD-SHELL or NONE"
             yield (*path, "healthcheck", "test"), text
         if test and (own := _find_own_name(name, service, " ".join(test))):
-            text = f"the name {own} leads only to tasks that are healthy; use localhost"
+            text = (
+                f"the name {own} resolves only to tasks that are healthy; use localhost"
+            )
             yield (*path, "healthcheck", "test"), text
 
         for entry in service.get("extra_hosts", []):
@@ -331,7 +333,7 @@ def find_hindrances(project: model.Project) -> Refusals:
             try:
                 ipaddress.ip_address(address)
             except ValueError:
-                text = f"{errors.show(address)} is no IP address"
+                text = f"{errors.show(address)} is not an IP address"
                 yield (*path, "extra_hosts"), text
 
         for key in ("cap_add", "cap_drop"):
@@ -341,7 +343,7 @@ def find_hindrances(project: model.Project) -> Refusals:
 
         for key in service.get("sysctls", {}):
             if not _SYSCTL.fullmatch(key):
-                text = "a container cannot have its own value; set it on the hosts"
+                text = "this sysctl cannot be set per container. Set it on the hosts"
                 yield (*path, "sysctls", key), text
 
         for key, limits in service.get("ulimits", {}).items():

@@ -62,7 +62,7 @@ class EnvFile:
         raise errors.FileError(
             env_sources.show(self._file),
             f"the value of {name} needs quotes, but a service reads this file literally "
-            f"and would keep them; use the secret setting variables.{name} instead.",
+            f"and would keep them. Use the secret setting variables.{name} instead.",
         )
 
     def _is_read_as(self, content: bytes, name: str, value: str) -> bool:

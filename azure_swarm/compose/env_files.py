@@ -62,7 +62,7 @@ _ESCAPES = {
 _KEPT = {
     "its quotes": re.compile(r"""^(["']).*\1$"""),
     "the comment after it": re.compile(" # "),
-    "the blanks around it": re.compile(r"^\s|\s$"),
+    "the whitespace around it": re.compile(r"^\s|\s$"),
 }
 
 
@@ -256,8 +256,8 @@ def _read_value(
             reasons.append(interpolation.describe_unset(name))
         else:
             reasons.append(
-                "loses what follows a $, which is read as a variable that is not set; "
-                "write $$, or put the value in single quotes"
+                "loses the text after a $, which is read as a variable that is not set. "
+                "Write $$, or put the value in single quotes"
             )
     return value, reasons
 

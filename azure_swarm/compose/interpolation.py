@@ -157,7 +157,7 @@ def replace_variables(
         variable = _VARIABLE.fullmatch(inner)
         if variable is None:
             raise errors.Refusal(
-                "has a ${ that starts no variable; write $$ for a dollar sign."
+                "has a ${ that does not start a valid variable. Write $$ for a dollar sign."
             )
 
         name, operator, argument = variable.groups()

@@ -130,9 +130,14 @@ class _Service:
 
         self._read(automation.RUN_SIZE, automation.parse_run_size)
         if self._read(_SKIP_RUNNING, automation.parse_switch) is False:
-            self._ignore(_SKIP_RUNNING, "no run starts while the one before goes on")
+            self._ignore(
+                _SKIP_RUNNING,
+                "a run never starts while the previous run is still active",
+            )
         if self._read(_QUERY_REGISTRY, automation.parse_switch):
-            self._ignore(_QUERY_REGISTRY, "a run has the image of the last deployment")
+            self._ignore(
+                _QUERY_REGISTRY, "each run uses the image of the last deployment"
+            )
 
         deploy = self._deploy | {"mode": "replicated-job", "replicas": 0}
         if deploy.pop("update_config", None) is not None:
@@ -148,8 +153,8 @@ class _Service:
         policy = service_specs.make_restart(self._project, self._name) or {}
         if policy.get("Condition") != "none" and not policy.get("MaxAttempts"):
             reason = (
-                "repeats a run that fails without end, and no other starts meanwhile; "
-                "give restart_policy max_attempts, or the condition none"
+                "retries a failing run forever, which blocks later runs. "
+                "Set max_attempts or the condition none in restart_policy"
             )
             self._project.warn(self._path[:-1], reason)
 
@@ -193,13 +198,15 @@ class _Service:
         path = ("labels", automation.CPU_TARGET)
         if allowed.low == 0:
             text = (
-                "needs a range from 1 or more, since it measures tasks; got one from 0."
+                "needs a replica range that starts at 1 or more, "
+                "because it measures running tasks; got a range from 0."
             )
             raise self._refuse(path, text)
         limits = self._deploy.get("resources", {}).get("limits", {})
         if not limits.get("cpus"):
             text = (
-                "needs deploy.resources.limits.cpus, of which it is a share; got none."
+                "needs deploy.resources.limits.cpus, because the target is relative to "
+                "that limit."
             )
             raise self._refuse(path, text)
 
@@ -227,10 +234,10 @@ def _check_paths(text: str) -> None:
 def _parse_schedule(text: str) -> cron.Schedule:
     schedule = cron.parse(text)
     if schedule.find_next(datetime.datetime.now(datetime.UTC)) is None:
-        raise ValueError(f"expected a day that exists, found {text!r}")
+        raise ValueError(f"expected a date that exists, found {text!r}")
     zone = str(schedule.zone)
     if _is_former_name(zone):
-        expected = "a zone's present name, such as America/New_York, which hosts know"
+        expected = "a current time zone name, such as America/New_York"
         raise ValueError(f"expected {expected}, found {zone!r}")
     return schedule
 

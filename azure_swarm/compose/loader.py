@@ -534,8 +534,8 @@ class _Loader:
         )
         if self._inherited > _MAXIMUM_INHERITED:
             text = (
-                "must not bring what services inherit to more than "
-                f"{_MAXIMUM_INHERITED} entries."
+                f"must not make services inherit more than {_MAXIMUM_INHERITED} entries in "
+                "total."
             )
             raise source.refuse(path, text)
         return service

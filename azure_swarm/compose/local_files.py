@@ -122,8 +122,9 @@ def _replace_mount(
             raise
         raise errors.Refusal(
             "must be a named volume for data, or else a path beside this file, "
-            "since ~ is your home on this machine, from which nothing travels "
-            f"{sections.UNLESS_ALLOWED}; got {errors.show(written)}."
+            "since ~ is your home directory on this machine, "
+            f"from which no files are deployed {sections.UNLESS_ALLOWED}; "
+            f"got {errors.show(written)}."
         ) from refusal
     if not volume.get("target"):
         raise errors.Refusal("must have a target, since its type is bind.")
@@ -152,7 +153,7 @@ def _replace_mount(
             effect = "is lost when the task ends" if is_writable else "is rejected"
             reason = (
                 "is an empty folder in memory, and anything that the container writes "
-                f"there {effect}; use a named volume for data"
+                f"there {effect}. Use a named volume for data"
             )
             project.warn(path, reason)
     elif not volume.get("read_only"):
@@ -178,9 +179,9 @@ def _replace_mount(
 
     if keys := list(filter(_has_private_key, files)):
         reason = (
-            f"has a private key in {local_folders.join_names(keys, project.directory)}, which "
-            "travels as a config, readable on every manager and by every user of the "
-            "container; list it under secrets, with target, uid and mode: 0400"
+            f"has a private key in {local_folders.join_names(keys, project.directory)}, "
+            "which is deployed as a config, readable on every manager and by every user of "
+            "the container. List it under secrets, with target, uid and mode: 0400"
         )
         project.warn(path, reason)
 
@@ -271,8 +272,8 @@ def _list_files(
             f"{MOST_FILES} can be copied to the nodes. {_USE_IMAGE}"
         )
     for missing, why in (
-        (empty, "an empty file cannot travel"),
-        (links, "a link travels only if it leads to a file"),
+        (empty, "an empty file cannot be deployed as a config"),
+        (links, "a symbolic link is deployed only if it points to a file"),
     ):
         if missing:
             names = local_folders.join_names(missing, folder)
@@ -283,8 +284,9 @@ def _list_files(
     outside = [file for file in files if not file.resolve().is_relative_to(root)]
     if outside and not project.options.allow_outside:
         reason = (
-            f"takes {local_folders.join_names(outside, folder)} from outside the project; "
-            f"a link should stay inside {project.directory}, {sections.UNLESS_ALLOWED}"
+            f"takes {local_folders.join_names(outside, folder)} from outside the project. "
+            f"A symbolic link should stay inside {project.directory}, "
+            f"{sections.UNLESS_ALLOWED}"
         )
         project.warn(path, reason)
     return files
@@ -306,7 +308,7 @@ def _declare_config(project: model.Project, file: pathlib.Path) -> str:
     if not 1 <= size <= limit:
         advice = "put it into the image" if size else "put a line into it"
         raise errors.Refusal(
-            f"must have files of 1 to {limit} bytes, since they travel as configs; "
+            f"must have files of 1 to {limit} bytes, since they are deployed as configs; "
             f"{file} has {size}, so {advice}, or use a named volume for data."
         )
 

@@ -40,8 +40,8 @@ def find_losses(base: _Entry, over: _Entry) -> dict[str, str]:
         entries = base.get(key, [])
         if len(merge(entries, [])) < len(entries):
             losses[key] = (
-                "loses entries: Docker keeps the last of those with the same key "
-                "if a second file has the service"
+                "loses entries: when a second file defines the service, "
+                "Docker keeps only the last entry with each key"
             )
 
     later_options = over.get("logging", {}).get("options")

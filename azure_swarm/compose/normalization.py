@@ -64,7 +64,7 @@ def apply_profiles(project: model.Project) -> None:
 
     if project.profiles and not project.services:
         reason = (
-            "has no active service; set the variable COMPOSE_PROFILES to some of "
+            "has no active service. Set the variable COMPOSE_PROFILES to one or more of "
             f"{', '.join(sorted(project.profiles))}"
         )
         project.warn(("services",), reason)
@@ -175,7 +175,7 @@ def _count_devices(
             # A swarm cannot choose devices by their ids, so only their number counts.
             count = len(request["device_ids"])
             if "count" in request:
-                reason = f"the number of device_ids counts, which is {count}"
+                reason = f"the number of device_ids is used instead, which is {count}"
                 project.ignore((*path, index, "count"), reason, is_harmless=True)
         if count == "all" or count < 0:
             text = (
@@ -252,15 +252,15 @@ def _make_job(project: model.Project, name: str) -> None:
         contradiction = ("restart",)
     if contradiction:
         reason = (
-            "keeps the service from being a job, so those that wait for its end "
-            "may start while it runs; remove the key"
+            "prevents the service from being a job, so services that wait for it to "
+            "complete may start while it runs. Remove the key"
         )
         project.warn((*path, *contradiction), reason)
         return
 
     service["deploy"] = deploy | {"mode": _JOB_MODES[mode]}
     if service["deploy"].pop("update_config", None) is not None:
-        reason = "the service is a job, since others wait for its end"
+        reason = "the service is a job, since other services wait for it to complete"
         project.ignore((*path, "deploy", "update_config"), reason, is_harmless=True)
     # Docker Compose's default. With the swarm's, a job that fails would never end.
     if policy is None and not restart:

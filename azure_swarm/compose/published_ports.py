@@ -83,18 +83,19 @@ def warn_of_addresses(project: model.Project, name: str) -> None:
 
     if closed:
         reason = (
-            f"has {_name_ports(closed)} closed to the internet on Azure, unless open "
-            "already or in the setting publicPorts, but open on every address of the "
-            "nodes, since a swarm cannot choose one"
+            f"publishes {_name_ports(closed)} on every IP address of the nodes, "
+            "because a swarm cannot bind to a single address. On Azure, "
+            "such a port is closed to the internet, unless it is open already or in the "
+            "setting publicPorts"
         )
         if tcp := [port for port in closed if port.protocol == "tcp"]:
-            reason += f"; to connect, run '{tcp[0].make_forward_command(name)}'"
+            reason += f". To connect, run '{tcp[0].make_forward_command(name)}'"
         project.warn(path, reason, is_harmless=True)
     if others:
         addresses = ", ".join(dict.fromkeys(port.host_ip for port in others))
         reason = (
-            f"has {_name_ports(others)} on every address of the nodes, not only on "
-            f"{addresses}, since a swarm cannot choose one"
+            f"publishes {_name_ports(others)} on every IP address of the nodes, "
+            f"not only on {addresses}, because a swarm cannot bind to a single address"
         )
         is_limited = any(port.has_address and not port.is_local for port in others)
         project.warn(path, reason, is_harmless=not is_limited)

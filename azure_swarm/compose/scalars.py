@@ -228,9 +228,9 @@ def read_cpus(text: str) -> int:
             nano = fractions.Fraction(text) * 10**9
 
     if nano is None:
-        raise errors.expected("a number of processors such as '0.5'", text)
+        raise errors.expected("a number of CPUs such as '0.5'", text)
     if nano.denominator != 1:
-        raise errors.expected("a number of processors with at most nine decimals", text)
+        raise errors.expected("a number of CPUs with at most nine decimals", text)
     if abs(nano.numerator) > _LARGEST:
-        raise errors.expected("a number of processors that fits into 63 bits", text)
+        raise errors.expected("a number of CPUs that fits into 63 bits", text)
     return nano.numerator

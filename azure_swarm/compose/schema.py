@@ -29,8 +29,9 @@ TMPFS_EXEC_ENGINE = 27
 
 _NO_SETTING = "a swarm service has no such setting"
 _HOST_NETWORK = (
-    "a service joins the networks that it lists; for host, "
-    "list an external network called host, and ports with mode: host for the load balancer"
+    "a service joins only the networks that it lists. For host networking, "
+    "list an external network called host, and publish ports with "
+    "mode: host for the load balancer"
 )
 _OTHER_NAME = (
     "only the name of a service resolves; "
@@ -45,8 +46,8 @@ _NO_NETWORK = (
     "to cut it off, list only a network with internal: true"
 )
 _JOB = (
-    "a swarm has no such jobs; use a service with deploy.mode replicated-job, "
-    "on which others depend"
+    "a swarm does not support such jobs. "
+    "Use a service with deploy.mode replicated-job, and let other services depend on it"
 )
 
 
@@ -85,7 +86,7 @@ _REFERENCE = Table(
     form="a name",
 )
 
-_NO_OPTION = "the builder has no such option here"
+_NO_OPTION = "the builder does not support this option"
 _BUILD_SECRET = Table(
     "a secret of a build",
     _keys(text, "source target") | _ignored(_NO_OPTION, "uid gid mode"),
@@ -105,7 +106,7 @@ _BUILD = Table(
         **_keys(readers.scalar, "provenance sbom"),
         **_keys(Listed(_BUILD_SECRET), "secrets"),
         **_keys(_ULIMITS, "ulimits"),
-        **_harmless("the program names the images", "tags"),
+        **_harmless("azure-swarm names the images itself", "tags"),
         **_ignored(_NO_OPTION, "entitlements isolation no_cache_filter privileged ssh"),
     },
     short=lambda value: {"context": text(value)},
@@ -160,7 +161,7 @@ _ATTACHMENT = Table(
     {
         **_keys(unique_texts, "aliases"),
         **_keys(labels, "driver_opts"),
-        **_ignored("a swarm assigns the addresses", "ipv4_address ipv6_address"),
+        **_ignored("a swarm assigns the IP addresses", "ipv4_address ipv6_address"),
         **_ignored(
             _NO_SETTING,
             "link_local_ips mac_address priority gw_priority interface_name "
@@ -317,7 +318,7 @@ SERVICE = Table(
         **_keys(
             integer,
             "oom_score_adj",
-            stack="docker stack deploy checks it and then drops it",
+            stack="docker stack deploy validates it but ignores it",
             engine=27,
         ),
         **_keys(
@@ -377,10 +378,7 @@ SERVICE = Table(
         ),
         "pre_start": Key(refused=_JOB, new=True),
         "provider": Key(
-            refused=(
-                "a swarm cannot run what another program provides; "
-                "give the service an image"
-            ),
+            refused="a swarm cannot run provider services. Give the service an image",
             new=True,
         ),
         "volume_driver": Key(

@@ -67,8 +67,8 @@ def replace_placeholders(text: str, replace: Callable[[str], str | None]) -> str
 def describe_misplaced(name: str) -> str:
     """Return the predicate of a refusal of a value that a preview must know."""
     return (
-        f"must not use the variable {name}, which is a secret or an output, since a "
-        "preview must know and show this value; give the variable a plain value."
+        f"must not use the variable {name}, which is a secret or an output, "
+        "since a preview must know and show this value. Give the variable a plain value."
     )
 
 

@@ -105,7 +105,7 @@ def read_range(numbers: str, text: str = "") -> range:
         last, _, _ = last.partition("-")
         end = _read_number(last, text)
     if start > end:
-        raise errors.expected("a port whose range does not go down", text)
+        raise errors.expected("a port whose range is in ascending order", text)
     return range(start, end + 1)
 
 

@@ -10,9 +10,9 @@ _HOST_NAME = "stand-in-{}.example.org"
 FORMS = ("{}", "/stand-in-{}", "9s", "true", _HOST_NAME, "512m", "127.0.0.{}")
 """The kinds of values that keys accept. The first is a port, a number or a tag."""
 WARNING = (
-    "This run cannot decrypt the stack's env files, so their variables have default or "
-    "invented values. For an exact result, put ports and profiles into the setting "
-    "variables."
+    "This run cannot decrypt the stack's env files, "
+    "so their variables have default or placeholder values. "
+    "For an exact result, put ports and profiles into the setting variables."
 )
 
 

@@ -69,8 +69,8 @@ def refuse_ipv6(project: model.Project, engine: int) -> None:
             if ":" in pool.get("subnet", ""):
                 raise project.refuse(
                     ("networks", key, "ipam", "config", index, "subnet"),
-                    f"must be an IPv4 subnet, since a swarm of Docker {engine} starts "
-                    f"no task in others; got {errors.show(pool['subnet'])}.",
+                    f"must be an IPv4 subnet, since a swarm of Docker {engine} cannot "
+                    f"start tasks in an IPv6 subnet; got {errors.show(pool['subnet'])}.",
                 )
 
 

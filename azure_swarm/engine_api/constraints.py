@@ -57,7 +57,7 @@ class Constraint:
         elif self.key in _NOUNS:
             noun = _NOUNS[self.key]
         else:
-            return f"swarm knows no {self.key}"
+            return f"swarm does not support the constraint {self.key}"
 
         if self.equal:
             return f"{noun} is not '{self.value}'"

@@ -148,18 +148,20 @@ def find_home(spec: ApiObject, mount: ApiObject) -> Home:
 
     if disk.is_plain(mount):
         if options:
-            return Home(target, name, Kind.DISK, "it outlives every host")
+            return Home(target, name, Kind.DISK, "the data disk outlives every host")
         return Home(target, name, Kind.HOST, *_explain_absence(spec))
 
     if folder := find_folder(mount):
         data = folder if mount["Type"] == "bind" else name
         if mount.get("ReadOnly") or is_of_every_host(folder):
-            return Home(target, data, Kind.NOWHERE, "the folder is the host's own")
+            return Home(
+                target, data, Kind.NOWHERE, "it is a bind mount of a host directory"
+            )
         advice = "use a named volume without driver_opts"
         return Home(target, data, Kind.HOST, f"only one host has {folder}", advice)
 
     if mount.get("Type") == "cluster" or driver != "local":
-        return Home(target, name, Kind.SHARE, "a plugin keeps it")
+        return Home(target, name, Kind.SHARE, "a volume plugin stores it")
     if mount.get("Type") != "volume" or options.get("type") in _IN_MEMORY:
         return Home(target, name, Kind.NOWHERE, "it is in memory")
     if not name:
@@ -174,7 +176,7 @@ def find_home(spec: ApiObject, mount: ApiObject) -> Home:
 
     device = str(options.get("device", ""))
     if device and not device.startswith("/dev/"):
-        return Home(target, name, Kind.SHARE, "another server keeps it")
+        return Home(target, name, Kind.SHARE, "another server stores it")
     reason = "it has driver_opts" if options else "its name is a template"
     return Home(target, name, Kind.HOST, reason, _NAME_IT)
 
@@ -186,10 +188,10 @@ def _explain_absence(spec: ApiObject) -> tuple[str, str]:
         return "the service runs on every node", ""
     if not can_follow_disk(spec):
         reason = f"the service has up to {Service(spec).tasks.high} tasks at once"
-        return reason, f"let them share the disk for volumes by {tie}"
+        return reason, f"let the tasks share the data disk by adding {tie}"
     return (
-        "the service, or another with this volume, does not follow the disk",
-        "let all of them run and fit on the storageHost",
+        "a service that mounts this volume cannot be placed on the data disk's host",
+        "make sure that all of these services can run and fit on the storageHost",
     )
 
 

@@ -100,7 +100,7 @@ def judge(
     Failures before the baseline do not count, nor do the runs of a scheduled job.
     """
     if automation.find_schedule(service["Spec"]):
-        return Judgement(Verdict.DONE, "the job runs by its schedule")
+        return Judgement(Verdict.DONE, "the job runs on a schedule")
 
     tasks = [task for task in tasks if task.get("ID") not in baseline.failed]
     state = get_update_state(service)
@@ -216,7 +216,7 @@ def _judge_tasks(
         missing = len(eligible - served)
     outdated = len(running) - len(current)
 
-    text = f"{len(current)} of {wanted} tasks run the wanted spec"
+    text = f"{len(current)} of {wanted} tasks are up to date"
     if complete:
         text += f", {len(complete)} complete"
     if outdated:
@@ -333,7 +333,7 @@ def _judge_job(
 ) -> Judgement:
     """Judge a job by the tasks of its latest run."""
     if automation.is_ended(service["Spec"]):
-        text = f"its run was ended after a failure{quote_errors(tasks)}"
+        text = f"its run was stopped after a failure{quote_errors(tasks)}"
         return Judgement(Verdict.FAILED, text)
 
     status = service.get("JobStatus") or {}
@@ -441,7 +441,7 @@ def quote_errors(tasks: Sequence[ApiObject]) -> str:
     errors = list(dict.fromkeys(filter(None, (Task(task).error for task in latest))))
     if not errors:
         return ""
-    return f"; its tasks say: {'; '.join(errors[:_MOST_ERRORS])}"
+    return f"; tasks report: {'; '.join(errors[:_MOST_ERRORS])}"
 
 
 def find_grace_seconds(tasks: Iterable[ApiObject]) -> float:

@@ -8,7 +8,7 @@ _FAULTS = (
     ((0, 0, 0), (20, 9, 0), "has no jobs, and no capabilities or ulimits for services"),
     ((25, 0, 13), (25, 0, 14), "cuts the connections of tasks that stop"),
     ((28, 0, 0), (28, 0, 0), "drops requests to ports in ingress mode"),
-    ((28, 2, 2), (28, 2, 2), "loses the names of services on overlay networks"),
+    ((28, 2, 2), (28, 2, 2), "fails to resolve service names on overlay networks"),
     ((29, 0, 0), (29, 1, 4), "cuts the connections of tasks that stop"),
     ((29, 1, 5), (29, 2, 1), "refuses clients older than Docker 25"),
 )

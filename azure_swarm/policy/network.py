@@ -52,7 +52,10 @@ def no_remote_desktop(inputs: rule.Inputs) -> Iterator[str]:
 def no_udp_from_the_internet(inputs: rule.Inputs) -> Iterator[str]:
     """UDP is not open to the internet, where senders can be forged (CKV_AZURE_77)."""
     for name, source in _list_public(inputs, "Udp"):
-        yield f"Allow no UDP from the internet: security rule '{name}' allows it from '{source}'."
+        yield (
+            f"Do not allow UDP from the internet: security rule '{name}' allows it from "
+            f"'{source}'."
+        )
 
 
 @rule.for_types(_SECURITY_GROUP)
@@ -105,7 +108,10 @@ def standard_addresses(inputs: rule.Inputs) -> Iterator[str]:
     is_standard = rule.look_up(inputs, "sku.name") == "Standard"
     is_static = inputs.get("publicIPAllocationMethod") == "Static"
     if not is_standard or not is_static:
-        yield "Make the address Standard and Static: Azure retired the others in September 2025."
+        yield (
+            "Make the public IP address Standard and Static: "
+            "Azure retired the others in September 2025."
+        )
 
 
 @rule.for_types(_LOAD_BALANCER)
@@ -166,8 +172,8 @@ def one_way_in(resources: Sequence[arm.Resource]) -> Iterator[str]:
 
     if len(public) > 1:
         yield (
-            "Keep one public address, the jump host's; "
-            f"the interfaces with one are {', '.join(sorted(public))}."
+            "Only the jump host may have a public IP address. "
+            f"These interfaces have one: {', '.join(sorted(public))}."
         )
 
 

@@ -115,7 +115,9 @@ class ArmType(azure_native.AzureNativeType):
         failures = []
         for key, value in self.covered_values.items():
             if key in inputs and inputs[key] not in (value, kit.UNKNOWN):
-                text = f"the sandbox covers {key}: {value!r} only; got {inputs[key]!r}"
+                text = (
+                    f"the sandbox supports {key}: {value!r} only; got {inputs[key]!r}"
+                )
                 failures.append(kit.CheckFailure(key, text))
         return checked.refuse(*failures)
 

@@ -26,7 +26,7 @@ _THROTTLE_SECONDS = 2
 _FAILURE = {
     "code": "InternalOperationError",
     "message": "An internal execution error occurred.",
-    "details": [{"code": "Sandbox", "message": "SANDBOX_FAIL names this request."}],
+    "details": [{"code": "Sandbox", "message": "SANDBOX_FAIL matches this request."}],
 }
 # When each throttled request may come again.
 _throttled: dict[str, float] = {}

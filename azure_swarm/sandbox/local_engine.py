@@ -38,10 +38,7 @@ class ContainerEnded(LocalEngineError):
     """A container does not keep running. The message includes its last lines."""
 
     def __init__(self, container: str, last_lines: str) -> None:
-        text = (
-            f"Container '{container}' does not keep running; "
-            f"its last lines: {last_lines}"
-        )
+        text = f"Container '{container}' has exited. Its log ends with: {last_lines}"
         super().__init__(0, text)
 
 
@@ -216,7 +213,7 @@ class LocalEngine:
         except OSError as error:
             raise LocalEngineError(
                 0,
-                f"Docker's engine at {self._socket} does not answer: {error}.",
+                f"Docker's engine at {self._socket} does not respond: {error}.",
             ) from error
         if status >= http.HTTPStatus.BAD_REQUEST:
             reason = kit.read_message(content)

@@ -81,7 +81,7 @@ def refuse_uncovered(rule: Rule) -> None:
     subject = f"Security rule '{rule['name']}'"
     if rule["direction"] != "Inbound":
         raise kit.ResourceError(
-            f"{subject}: the sandbox covers direction Inbound only; "
+            f"{subject}: the sandbox supports direction Inbound only; "
             f"got {rule['direction']!r}."
         )
     if rule["protocol"] not in _PROTOCOLS:
@@ -94,8 +94,8 @@ def refuse_uncovered(rule: Rule) -> None:
     source_ports = rule.get("sourcePortRange", "*")
     if destination != "*" or source_ports != "*":
         raise kit.ResourceError(
-            f"{subject}: the sandbox covers any destination address "
-            "and any source port only."
+            f"{subject}: the sandbox does not support restricting the destination address "
+            "or the source port."
         )
 
     for source in sources_of(rule):
@@ -106,7 +106,7 @@ def refuse_uncovered(rule: Rule) -> None:
         except ValueError as error:
             tags = ", ".join(_CHAINS)
             raise kit.ResourceError(
-                f"{subject}: the source must be *, an IPv4 network or a covered tag "
+                f"{subject}: the source must be *, an IPv4 network or a supported tag "
                 f"({tags}); got {source!r}."
             ) from error
 

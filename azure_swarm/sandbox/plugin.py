@@ -37,7 +37,7 @@ def make_plugin(home: Home, *, record_only: bool = False) -> provider.Plugin:
         invoke={"azure-native:authorization:getClientConfig": _get_client_config},
         name_package=_name_package,
         uncovered=lambda token: (
-            f"The sandbox does not cover '{token}'; it covers {tokens}."
+            f"The sandbox does not support '{token}'. It supports {tokens}."
         ),
     )
 

@@ -137,8 +137,8 @@ class Backends:
             server["url"] = f"{scheme}://{host}:{port}"
         if scheme == "https":
             definition.get_label(f"{_SERVER}.scheme").warn(
-                "fails unless a public authority has certified the service under its "
-                "name on the swarm; use its port for plain HTTP"
+                "fails unless the service has a certificate from a public CA for its name "
+                "on the swarm. Use its plain HTTP port instead"
             )
         return server
 
@@ -222,9 +222,11 @@ class Backends:
     def _reach(self, service: labels.Service, label: labels.Label) -> str:
         """Note that the proxies must reach a service, and return its name."""
         if service.is_left_out:
-            raise label.refuse(f"must not lead to {service.key}, which is left out.")
+            raise label.refuse(
+                f"must not route to {service.key}, which is not deployed."
+            )
         if "host" in service.list_networks():
-            text = f"must not lead to {service.key}, which is on the host's network."
+            text = f"must not route to {service.key}, which is on the host's network."
             raise label.refuse(text)
         self.reached.add(service.name)
         return service.name
@@ -233,8 +235,8 @@ class Backends:
 def refuse_twin(second: labels.Definition, first: labels.Definition) -> Exception:
     """Return the error about a name that two services use for different things."""
     return second.origin.refuse(
-        f"must have a name of its own; {first.service.name} gives "
-        f"{errors.show(first.name)} another meaning."
+        f"must have a unique name, but {first.service.name} defines "
+        f"{errors.show(first.name)} differently."
     )
 
 
@@ -261,8 +263,8 @@ def _drop_unsupported(balancer: dict[str, Any], definition: labels.Definition) -
     for check in ("healthCheck", "passiveHealthCheck"):
         if balancer.pop(check, None):
             definition.get_label(f"loadbalancer.{check}").ignore(
-                "one failed check would stop the traffic to all tasks; "
-                "the swarm follows the service's healthcheck"
+                "one failed check would stop the traffic to all tasks. "
+                "The swarm uses the service's healthcheck instead"
             )
     deploy = definition.service.keys.get("deploy", {})
     has_several = deploy.get("replicas", 1) > 1 or deploy.get("mode") == "global"

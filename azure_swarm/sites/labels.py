@@ -176,7 +176,7 @@ class Definition:
             except errors.Refusal:
                 names = " and ".join(secret_texts.list_placeholders(label.value))
                 forms = "users as name:hash, ranges as 10.0.0.0/8, or printable text"
-                text = f"must get {forms}; correct the variable {names}."
+                text = f"must contain {forms}. Correct the variable {names}."
                 raise label.refuse(text) from None
             filled[option] = dataclasses.replace(label, value=value)
         return dataclasses.replace(self, labels=filled)
@@ -237,7 +237,7 @@ def list_definitions(service: Service) -> list[Definition]:
             definitions.setdefault((section, name), new).labels[match[3]] = label
         elif _NOT_HTTP.match(label.key):
             advice = "publish the port under ports"
-            raise label.refuse(f"is refused: sites are HTTP; {advice}.")
+            raise label.refuse(f"is refused: sites support only HTTP; {advice}.")
         elif _MISSPELT.match(label.key):
             raise label.refuse(
                 "must have the form traefik.http.SECTION.NAME.OPTION, "
@@ -246,7 +246,7 @@ def list_definitions(service: Service) -> list[Definition]:
         elif _TRAEFIK_1.match(label.key):
             outdated.append(label)
         elif label.key.lower().startswith("traefik.tls."):
-            reason = "has no effect: every name under TLS gets a certificate of its own"
+            reason = "has no effect: every TLS hostname gets its own certificate"
             service.note(label.path, reason)
 
     if outdated and not definitions:
@@ -258,7 +258,7 @@ def list_definitions(service: Service) -> list[Definition]:
         outdated[0].ignore("the labels of Traefik 1 are not read")
     if not definitions and find_switch(service) and not service.is_left_out:
         missing = "traefik.http.routers.NAME.rule"
-        service.warn(f"gets no site, since it has no label {missing}")
+        service.warn(f"is not served as a site, since it has no label {missing}")
     return list(definitions.values())
 
 
@@ -266,7 +266,7 @@ def warn_of_unread(service: Service) -> None:
     """Warn of labels that seem to make a site, but are not read."""
     others = service.keys.get("labels", {})
     if any(map(_CADDY.match, [*service.deploy_labels, *others])):
-        reason = "has labels for Caddy, which are not read; sites take Traefik's labels"
+        reason = "has labels for Caddy, which are not read. Sites use Traefik's labels"
         service.warn(reason)
 
     unread = others.keys() - service.get_labels().keys()

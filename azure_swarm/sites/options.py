@@ -106,7 +106,7 @@ _RENAMED = {
     r"^headers\.featurepolicy$": "headers.customResponseHeaders.Feature-Policy",
 }
 _REFUSED = {
-    "plugin.": "the proxies have no plugins",
+    "plugin.": "the built-in proxies do not support plugins",
     "ratelimit.redis.": "each proxy counts requests by itself",
 }
 # The options that may have a secret variable, since nothing in a preview depends on them.
@@ -135,7 +135,7 @@ _FORMS = {
     "strategy": ("wrr|p2c|hrw|leasttime", "one of wrr, p2c, hrw, leasttime"),
     "encoding": ("gzip|br|zstd", "one of gzip, br, zstd"),
     "status": ("[0-9]{3}(-[0-9]{3})?", "a status such as 404 or 500-599"),
-    "filled": ("(?s).+", "a text that is not empty"),
+    "filled": ("(?s).+", "a non-empty string"),
 }
 # What Go's patterns have and Python's lack, and the other way round.
 _ONLY_GO = r"\\[pPx]\{\^?\w+\}|\\[pP]\w|\\z|\\Q.*?\\E|\(\?[imsU-]+\)|(?<=\()\?<\w+>"
@@ -215,7 +215,9 @@ def read_value(kind: str, text: str) -> Any:
         case "user" if not re.fullmatch("[^:]+(:[^:]+){1,2}", text):
             raise errors.Refusal("must list users as name:hash, with $$ for each $.")
         case "file":
-            raise errors.Refusal("is refused: the proxies have none of your files.")
+            raise errors.Refusal(
+                "is refused: the built-in proxies cannot read your files."
+            )
     return text
 
 

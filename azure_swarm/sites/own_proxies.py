@@ -18,17 +18,18 @@ def leave_out(services: Iterable[labels.Service]) -> proxy_flags.Flags:
     for service in services:
         is_marked = _is_marked(service)
         if _is_traefik(service) and (is_marked or _list_web_ports(service)):
-            reason = "is left out, since the setting sites runs the proxy"
+            reason = "is not deployed, because the setting sites runs a built-in proxy instead"
             if unread := ", ".join(flags.learn(service)):
                 reason += (
-                    f"; any protection in {unread} is gone, "
-                    "since only files of the project without templates and secrets are read"
+                    f". Any access control in {unread} no longer applies, "
+                    "because only project files without templates and secrets are read"
                 )
             if unread and not is_marked:
                 loss = (
-                    f"without any protection in {unread}, which a preview cannot read; "
-                    f'if there is none, give this Traefik the label {_MARK}: "true" '
-                    "under deploy, or else move it into the project's files"
+                    f"without any access control that is defined in {unread}, "
+                    "which a preview cannot read. If there is none, "
+                    f'give this Traefik the label {_MARK}: "true" under deploy. '
+                    "Otherwise, move the access control into the project's files"
                 )
                 flags.lost.append((labels.Label(service, service.path, "", ""), loss))
             _remove(service)
@@ -54,15 +55,18 @@ def free_ports(service: labels.Service, *, has_site: bool) -> None:
         return
     path = (*service.path, "ports")
     names = " and ".join(f"port {port['published']}" for port in taken)
-    ports = f"{names}, which the setting sites takes"
+    ports = f"{names}, which the built-in proxy of the setting sites uses"
     if not has_site:
         advice = (
-            "remove ports and add two labels (azure-swarm's docs/sites.md), "
-            "or leave sites off"
+            "replace ports with the labels traefik.http.routers.NAME.rule and "
+            "traefik.http.services.NAME.loadbalancer.server.port, or leave sites off"
         )
         raise service.project.refuse(path, f"must not publish {ports}; {advice}.")
 
-    service.note(path, f"no longer publishes {ports}; its routers lead to it")
+    service.note(
+        path,
+        f"no longer publishes {ports}. Requests reach the service through its routers",
+    )
     kept = [port for port in service.keys["ports"] if port not in taken]
     service.keys["ports"] = kept
 

@@ -35,7 +35,7 @@ def check(
         place = f"the router {router.definition.name} on port {router.port}"
         for label, loss in losses:
             if not names.issubset(tolerated):
-                raise label.refuse(f"must not open {place} {loss}.")
+                raise label.refuse(f"would expose {place} {loss}.")
             opened[label, loss].append(place)
             exposed |= names
 

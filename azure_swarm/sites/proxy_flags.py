@@ -36,7 +36,9 @@ _TOLERATED_TLS = re.compile(
     r"minversion=versiontls1[012]"
     r"|(ciphersuites|curvepreferences|preferserverciphersuites|snistrict)\b.*"
 )
-_OUR_TLS = "sites take TLS 1.2 and 1.3 from any client, with Traefik's default ciphers"
+_OUR_TLS = (
+    "sites accept TLS 1.2 and 1.3 from any client, with Traefik's default ciphers"
+)
 
 # The options that sites follow, and those that refuse no request that sites pass.
 _HARMLESS = re.compile(
@@ -152,7 +154,7 @@ class Flags:
             _check_tls(self._tls_options[name])
         elif name not in ("default", ""):
             shown = errors.show(user.value)
-            raise user.refuse(f"must not name the options of TLS {shown}: {_OUR_TLS}.")
+            raise user.refuse(f"must not name the TLS options {shown}: {_OUR_TLS}.")
 
     def _learn_dynamic(self, files: proxy_files.Files, values: dict[str, str]) -> None:
         """Add the middlewares and the options of TLS that the file provider has."""
@@ -181,7 +183,9 @@ class Flags:
                 kept = self.routers if each.section == "routers" else self.middlewares
                 kept.append(each)
         if unserved:
-            unserved[0].ignore("no router of a file is served, or protects any path")
+            unserved[0].ignore(
+                "routers that are defined in a file are not served, and do not protect any path"
+            )
 
     def _learn_entry_points(
         self,
@@ -246,7 +250,7 @@ def _is_unknown(flag: labels.Label) -> bool:
 
 
 def _warn_of(flag: labels.Label, advice: str) -> None:
-    flag.warn(f"sets {errors.show(flag.key)}, which sites do not follow{advice}")
+    flag.warn(f"sets {errors.show(flag.key)}, which sites ignore{advice}")
 
 
 def _is_off(flag: labels.Label) -> bool:
@@ -303,7 +307,7 @@ def _read_static(proxy: labels.Service, files: proxy_files.Files) -> list[labels
     # Without a provider, it would not have read any label.
     has_provider = any(flag.key.startswith("providers.") for flag in flags)
     if named or is_built or is_mounted or not has_provider:
-        files.unread.append("its static file")
+        files.unread.append("its static configuration file")
 
     words = [*(proxy.keys.get("entrypoint") or []), *(proxy.keys.get("command") or [])]
     words += [flag.value for flag in flags]

@@ -114,7 +114,7 @@ class _Draft:
         """Return the router on port 80 for a rule that is also served under TLS."""
         for name in self._tree.get("middlewares", []):
             if not self._known.list_named("middlewares", name):
-                reason = f"nothing defines {errors.show(name)}, so this leads to HTTPS"
+                reason = f"{errors.show(name)} is not defined, so this router redirects to HTTPS"
                 self._definition.get_label("middlewares").ignore(reason)
                 # Without the router, one with a wider rule might get its requests.
                 return self._make_redirect([REDIRECT])
@@ -182,7 +182,9 @@ def _drop_dashboards(
     for router in to_proxy:
         # A redirect with the rule of a page leads to that page.
         if router.get_text("rule") in pages:
-            reason = "sites have no dashboard, nor other pages of the proxy itself"
+            reason = (
+                "sites do not serve Traefik's dashboard or its other internal services"
+            )
             router.get_label("rule").ignore(reason)
             routers.remove(router)
     return routers

@@ -141,13 +141,13 @@ def _list_definitions(
     reason = ""
     if service.list_labels() and not flags.admits(service):
         reason = (
-            "gets no site, since the constraints of the proxy that is left out "
+            "is not served as a site, because the constraints of your replaced Traefik "
             "exclude it"
         )
     elif service.list_labels() and switch is None and flags.needs_switch:
         reason = (
-            "gets no site without the label traefik.enable=true, "
-            "since the proxy that is left out has exposedByDefault=false"
+            "is not served as a site without the label traefik.enable=true, "
+            "because your replaced Traefik has exposedByDefault=false"
         )
     if reason:
         if not service.is_left_out:
@@ -230,7 +230,9 @@ def _warn_of_certificates(found: Sequence[routers.Router]) -> None:
             continue
         hosts = [host for host, _ in router.places]
         if any(not host or "*" in host for host in hosts):
-            router.label.warn("gets certificates only for names that Host has in full")
+            router.label.warn(
+                "gets certificates only for complete hostnames in a Host matcher"
+            )
         for host in hosts:
             is_public = rules.can_certify(host) and not _RESERVED_NAME.fullmatch(host)
             if host and "*" not in host and not is_public:
@@ -239,7 +241,9 @@ def _warn_of_certificates(found: Sequence[routers.Router]) -> None:
     if private:
         first, *others = private
         more = f" and {len(others)} more" if others else ""
-        private[first].warn(f"has {first}{more}, which no public authority certifies")
+        private[first].warn(
+            f"has {first}{more}, for which no public CA issues certificates"
+        )
 
 
 def _warn_of_dead_ends(found: Sequence[routers.Router]) -> None:
@@ -251,7 +255,7 @@ def _warn_of_dead_ends(found: Sequence[routers.Router]) -> None:
         has_twin = router.options["rule"] in secure_rules
         is_served = has_twin or router.service in secure_services
         if routers.REDIRECT in router.options["middlewares"] and not is_served:
-            reason = "port 80 leads to HTTPS, where the service has no router"
+            reason = "port 80 redirects to HTTPS, where the service has no router"
             router.label.ignore(reason)
 
 

@@ -154,7 +154,7 @@ class _Parser:
     def refuse(self, missing: str) -> errors.Refusal:
         # A rule may compare a header with a secret, so the message only has a position.
         place = f"character {self.tokens[0].start() + 1}" if self.tokens else "its end"
-        return errors.Refusal(f"{_EXAMPLE}; it lacks {missing} at {place}.")
+        return errors.Refusal(f"{_EXAMPLE}; it is missing {missing} at {place}.")
 
 
 def _intersect(places: _Places, others: _Places) -> _Places:

@@ -93,15 +93,15 @@ class KeyVault(pulumi.ComponentResource):
             checks.check(KeyVaultArgs, args)
             expiry = args["vault_options"].secret_expiry
             if not expiry:
-                checks.require("secret_expiry", "", "a day such as '2027-11-30'")
+                checks.require("secret_expiry", "", "a date such as '2027-11-30'")
             for key in args["secrets"]:
                 checks.require("secrets", key, validators.secret_name(key))
             checks.refuse(list_conflicts(args["operator_networks"]))
         if expiry <= datetime.datetime.now(datetime.UTC).date().isoformat():
             # Only warn. An error would block every deployment from the expiry date on.
             pulumi.warn(
-                f"KeyVault '{name}': the secrets expired on {expiry}. Renew them, "
-                "then set a later day."
+                f"KeyVault '{name}': the secrets expired on {expiry}. "
+                "Renew them, then set a later date."
             )
         super().__init__("azure-swarm:components:KeyVault", name, {}, opts)
 

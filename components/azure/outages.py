@@ -84,7 +84,7 @@ class OutageAlerts(pulumi.ComponentResource):
             if not args["backup_options"].notify:
                 checks.require("backup_options.notify", "", "set")
             if args.get("ports") and "balancer_id" not in args:
-                checks.require("balancer_id", None, "given, since there are ports")
+                checks.require("balancer_id", None, "set when ports is set")
         super().__init__(catalogue.OUTAGE_ALERTS, name, {}, opts)
         self._name = name
         self._place = args["network"].place

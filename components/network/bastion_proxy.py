@@ -56,8 +56,8 @@ def main(arguments: list[str]) -> int:
         connection = _connect(tunnel, local_port)
         if connection is None:
             print(
-                f"Azure Bastion '{bastion}' opened no tunnel to '{host}': "
-                "see the output of az above.",
+                f"Azure Bastion '{bastion}' did not open a tunnel to '{host}'. "
+                "See the output of az above.",
                 file=sys.stderr,
             )
             return 1

@@ -94,8 +94,8 @@ def refuse_move(args: pulumi.ResourceHookArgs, regions: set[str] | None = None) 
         wanted = (args.new_inputs or {}).get(key)
         if None not in (current, wanted) and current != wanted:
             expected = (
-                f"{current!r}, where this stack is "
-                f"(another {what} needs a stack of its own)"
+                f"{current!r}, where this stack is deployed (a different {what} requires a "
+                "new stack)"
             )
             conflict = inputs.Conflict(field, expected, wanted)
             raise inputs.InputError(f"ClusterNetwork '{args.name}'", [conflict])

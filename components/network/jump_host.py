@@ -74,7 +74,11 @@ class JumpHost(pulumi.ComponentResource):
             if place.operators is None and not present.is_rotating_keys():
                 spec = sealed
             else:
-                pulumi.info("Replaces the jump host, whose keys cannot change.", self)
+                pulumi.info(
+                    "The jump host will be replaced, because its SSH keys cannot be "
+                    "changed in place.",
+                    self,
+                )
         self.host_name = spec.make_host_name(place)
         # Each generation has its own public IP address, because the old and the new VM cannot
         # share an address during a replacement.

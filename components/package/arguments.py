@@ -16,7 +16,7 @@ from azure_swarm.compose import scalars
 _SECRET_FIELDS = ("registry_accounts", "secrets", "env_files")
 # Each value in this map is secret only if the program passed it as a secret.
 _VARIABLES = "variables"
-_NO_SECRET = "a value that is no secret, since previews and the state show it"
+_NO_SECRET = "a value that is not a secret, since previews and the state show it"
 
 
 def read(

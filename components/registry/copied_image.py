@@ -73,7 +73,7 @@ class CopiedImage(pulumi.ComponentResource):
         with inputs.Checks(f"CopiedImage '{name}'") as checks:
             checks.check(CopiedImageArgs, args)
             if "source" not in args and "digest" not in args:
-                checks.require("digest", None, "given, since there is no other cluster")
+                checks.require("digest", None, "set when source is not set")
         super().__init__("azure-swarm:components:CopiedImage", name, None, opts)
 
         registry = args["registry"]
@@ -130,7 +130,8 @@ def _choose(
 
     known = ", ".join(sorted(images)) or "none"
     sentence = (
-        f"There must be an image of {service} that {source} runs; it has {known}."
+        f"Cannot copy the image of {service}, because {source} does not run it. "
+        f"Available images: {known}."
     )
     if plugins.is_run_by_pulumi():
         failures.explain(sentence)

@@ -131,13 +131,13 @@ class PrivateRegistry(pulumi.ComponentResource):
         public = validators.list_public_networks(args.get("operator_networks", ()))
         sources: list[pulumi.Input[str]] = []
         firewall = {}
-        note = f"Registry '{name}' answers on the internet, to accounts only"
+        note = f"Registry '{name}' requires credentials, but is reachable from any IP address"
         if sku != "Premium":
-            pulumi.info(f"{note}: the tier {sku} has no network rules.")
+            pulumi.info(f"{note}: the tier {sku} has no firewall.")
         elif self._place.way_out is None:
             pulumi.info(
-                f"{note}: the address from which hosts in an existing subnet reach it "
-                "is unknown."
+                f"{note}: the outbound IP address of hosts in an existing subnet is "
+                "unknown, so no firewall rule can allow it."
             )
         elif not public:
             pulumi.info(

@@ -52,10 +52,9 @@ def refuse_full_networks(
     `subnet_size` is the prefix length of networks that have no subnet in the compose files.
     """
     refusals = [
-        f"Network '{network.name}' must have {network.needed} addresses "
-        f"({network.tasks} for tasks, {network.services} for services, "
-        f"{network.nodes} for nodes); "
-        f"its subnet, a /{network.prefix}, has {network.available}."
+        f"Network '{network.name}' needs {network.needed} IP addresses ({network.tasks} "
+        f"for tasks, {network.services} for services, {network.nodes} for nodes). "
+        f"Its subnet, a /{network.prefix}, has only {network.available}."
         for network in _list_networks(models, hosts, subnet_size)
         if network.needed > network.available
     ]
@@ -73,10 +72,9 @@ def list_warnings(
     During an update, new tasks and nodes run alongside the old ones.
     """
     return [
-        f"Network '{network.name}' has {network.available} addresses, "
-        f"but needs {network.needed + network.successors} "
-        "while new tasks and hosts start beside the old ones; "
-        "give it a larger subnet, or updates may hang."
+        f"Network '{network.name}' has {network.available} IP addresses, but needs "
+        f"{network.needed + network.successors} while new tasks and hosts start beside the "
+        "old ones. Give it a larger subnet, or updates may hang."
         for network in _list_networks(models, hosts, subnet_size)
         if network.needed + network.successors > network.available
     ]

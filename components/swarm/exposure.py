@@ -55,8 +55,9 @@ class Exposure:
                 yield f"This update closes {_name(closed)} of {service} to the internet."
             if held := keys & self._held:
                 yield (
-                    f"The internet does not reach {_name(held)} of {service}, as before "
-                    f"the upgrade of azure-swarm. To open that, {_set(self._safe | held)}. "
+                    f"The firewall still blocks internet access to {_name(held)} of "
+                    f"{service}, as before the upgrade of azure-swarm. "
+                    f"To allow access, {_set(self._safe | held)}. "
                     f"To keep it closed without this warning, {_set(self._safe)}."
                 )
 
@@ -92,7 +93,7 @@ class Exposure:
         if others := new & self._safe:
             yield (
                 f"This update opens {_name(others)} of {service} to the whole internet. "
-                f"If that is not meant, {_set(self._safe - others)}."
+                f"If that is not intended, {_set(self._safe - others)}."
             )
 
 

@@ -112,8 +112,8 @@ def make_forwarding(
     if guests:
         notes.append(
             f"The load balancer also sends traffic to {', '.join(sorted(pool - usual))}, "
-            f"since no worker can serve the ports in host mode of {', '.join(guests)}. "
-            "That includes a share of all ports in ingress mode."
+            f"because no worker can serve the host-mode ports of {', '.join(guests)}. "
+            "These hosts also receive a share of the traffic to all ingress-mode ports."
         )
 
     tcp_ports = []
@@ -126,8 +126,8 @@ def make_forwarding(
         if limited:
             warnings.append(
                 f"The whole internet reaches TCP {name_ports(limited)} of "
-                f"{publisher.name}, despite the address in the file. To close a port, "
-                "list only the others in the setting publicPorts."
+                f"{publisher.name}, despite the bind address in the compose file. "
+                "To close a port, list only the others in the setting publicPorts."
             )
 
         tcp_ports += publisher.list_ports("tcp")
@@ -158,9 +158,10 @@ def _refuse_too_many(
     if total > max(_MOST_RULES, len(open_ports)):
         widest = max(counts, key=lambda name: counts[name])
         raise inputs.ComponentError(
-            f"At most {_MOST_RULES} TCP ports may face the internet, since Azure's load "
-            f"balancer forwards no more; got {total}, {counts[widest]} of them of "
-            f"{widest}. Publish fewer, or name fewer in the setting publicPorts."
+            f"At most {_MOST_RULES} TCP ports may face the internet, "
+            "which is the limit of Azure's load balancer. "
+            f"The services publish {total}, of which {counts[widest]} belong to {widest}. "
+            "Publish fewer, or list fewer in the setting publicPorts."
         )
 
 
@@ -213,15 +214,15 @@ def _list_unreached(publisher: _Publisher, pool: set[str]) -> Iterator[str]:
     if (tcp or udp) and publisher.tasks <= len(outside):
         yield (
             f"Clients cannot reach {name_ports(tcp or udp)} of {name} if it runs only on "
-            f"{', '.join(outside)}, where the load balancer sends nothing; add the "
-            "constraint 'node.role == worker' or 'node.role == manager'."
+            f"{', '.join(outside)}, where the load balancer sends no traffic. "
+            "Add the constraint 'node.role == worker' or 'node.role == manager'."
         )
 
     fills_its_hosts = publisher.tasks >= len(publisher.hosts)
     fills_the_pool = fills_its_hosts and pool.issubset(publisher.hosts)
     if udp and not tcp and not fills_the_pool:
         yield (
-            f"Some clients cannot reach UDP {name_ports(udp)} of {name}: Azure cannot "
-            "probe UDP, so it also sends to hosts without a task; use 'mode: ingress', "
-            "or publish a TCP port of the service in host mode, too."
+            f"Some clients cannot reach UDP {name_ports(udp)} of {name}. "
+            "Azure cannot probe UDP, so it also sends traffic to hosts without a task. "
+            "Use 'mode: ingress', or publish a TCP port of the service in host mode, too."
         )

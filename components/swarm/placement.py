@@ -92,7 +92,7 @@ def list_warnings(
         suitable = service.suitable
         if service.is_on_every_node and not suitable:
             warnings.append(
-                f"{service.title} runs nowhere: "
+                f"{service.title} cannot run on any node: "
                 "no node satisfies its placement constraints."
             )
 
@@ -102,14 +102,15 @@ def list_warnings(
         if service.host_ports and service.number == len(suitable):
             port = service.host_ports[0].published
             warnings.append(
-                f"{service.title} publishes port {port} on every node, so a start-first "
-                "update would wait forever for a free one; use 'order: stop-first'."
+                f"{service.title} publishes port {port} on every node, "
+                "so a start-first update would wait forever for a free port. "
+                "Use 'order: stop-first'."
             )
         elif most and service.number >= most * len(suitable):
             warnings.append(
-                f"{service.title} has its max_replicas_per_node on every node, so a "
-                "start-first update would wait forever for room; raise that limit, "
-                "or use 'order: stop-first'."
+                f"{service.title} has reached its max_replicas_per_node on every node, "
+                "so a start-first update would wait forever for capacity. "
+                "Raise that limit, or use 'order: stop-first'."
             )
     return warnings
 
@@ -138,9 +139,10 @@ def _check_proxies(
         return []
     return [
         f"ComposeStack '{stack}': service '{key}' is a proxy that asks Docker for "
-        "containers, so it finds only those on its own host, and requests for the others "
-        "fail. Turn on the setting sites, which routes to all hosts by Traefik's labels "
-        "(azure-swarm's docs/sites.md), or let the proxy address services by name."
+        "containers, so it finds only those on its own host, "
+        "and requests for the others fail. Turn on the setting sites, "
+        "which routes to all hosts by Traefik's labels, "
+        "or let the proxy address services by name."
         for stack, model in models.items()
         for key, spec in model.services.items()
         if socket_proxies.sees_one_host(model, spec)
@@ -169,7 +171,7 @@ def _check_service(
     reasons = {host: _find_obstacle(service, host) for host in hosts} | takes
     if service.suitable:
         share = f"{room:g} of {_count(tasks, 'task')}"
-        return [f"{service.title} has room for {share}: {_group(reasons)}."]
+        return [f"{service.title} can schedule only {share}: {_group(reasons)}."]
     nodes = _count(len(hosts), "node")
     refusal = f"{service.title} fits on none of {nodes}: {_group(reasons)}."
     if _needs_missing_label(service, hosts):
@@ -193,7 +195,7 @@ def _find_room(
         limits.append((1, f"port {service.host_ports[0].published} of the host"))
     if offer := find_offer(host):
         beside = [other for other in global_services if can_run(other.source, host)]
-        for key, word in ((_CPUS, "processors"), (_MEMORY, "memory")):
+        for key, word in ((_CPUS, "vCPUs"), (_MEMORY, "memory")):
             free = max(offer[key] - sum(other.get_reserved(key) for other in beside), 0)
             reserved = service.get_reserved(key)
             limits.append((free // reserved if reserved else math.inf, word))
@@ -293,11 +295,13 @@ def _find_obstacle(service: Service, host: plans.HostPlan) -> str:
     offer = find_offer(host)
     cpus = service.get_reserved(_CPUS)
     if offer and cpus > offer[_CPUS]:
-        return f"{host.size} has {_show_cpus(offer[_CPUS])}, {cpus / _NANO:g} reserved"
+        return f"{host.size} has {_show_cpus(offer[_CPUS])}, but a task reserves {cpus / _NANO:g}"
     memory = service.get_reserved(_MEMORY)
     if offer and memory > offer[_MEMORY]:
         offered = _show_memory(offer[_MEMORY])
-        return f"{host.size} has {offered}, {_show_memory(memory, '')} reserved"
+        return (
+            f"{host.size} has {offered}, but a task reserves {_show_memory(memory, '')}"
+        )
     return ""
 
 
@@ -321,7 +325,7 @@ def _count(number: int, noun: str) -> str:
 
 
 def _show_cpus(nano_cpus: float) -> str:
-    return f"{nano_cpus / _NANO:g} processors"
+    return f"{nano_cpus / _NANO:g} vCPUs"
 
 
 def _show_memory(amount: float, what: str = " of memory") -> str:

@@ -43,14 +43,16 @@ def explain_cronjob(
         return
     if any(map(compose.runs_cronjob, projects)):
         pulumi.info(
-            f"swarm-cronjob starts {left}. If you remove it, the managers do that by the "
-            "same labels, and no container needs Docker's socket for it."
+            f"swarm-cronjob starts {left}. If you remove swarm-cronjob, "
+            "the managers schedule these jobs from the same labels, "
+            "and no container needs Docker's socket for that."
         )
     else:
         pulumi.warn(
-            f"The managers do not start {left}, since this stack has left its schedules "
-            "to swarm-cronjob so far. To hand them over, remove swarm-cronjob if it "
-            "runs, and write 'mode: replicated-job' and 'replicas: 0' under deploy."
+            f"The managers do not start {left}, because this stack has used swarm-cronjob "
+            "for schedules so far. To switch to the built-in scheduler, "
+            "remove swarm-cronjob if it runs, and write "
+            "'mode: replicated-job' and 'replicas: 0' under deploy."
         )
 
 
@@ -72,10 +74,10 @@ def list_unstarted(
     for name, spec in model.services.items():
         if automation.needs_managers(spec) and not managers:
             is_job = automation.awaits_schedule(spec)
-            never = "runs by its schedule" if is_job else "scales by its cpu-target"
+            never = "runs on its schedule" if is_job else "scales by its cpu-target"
             reason = f"never {never} unless the managers have automation; {advice}"
         elif _is_left_to_cronjob(spec) and not cronjob:
-            reason = f"never runs by its schedule unless swarm-cronjob runs; {advice}"
+            reason = f"never runs on its schedule unless swarm-cronjob runs; {advice}"
         else:
             continue
         path = ("services", name)

@@ -104,10 +104,10 @@ def list_warnings(spec: ApiObject, missing_disk: str) -> Iterator[str]:
         advice = home.advice
         if home.data in disk.list_volumes(spec) and homes.can_follow_disk(spec):
             if missing_disk:
-                reason = "there is no disk for volumes"
+                reason = "there is no data disk"
                 advice = missing_disk
             elif stays_on_hosts(spec):
-                reason = "it has run with 'order: start-first'"
+                reason = "it was deployed with 'order: start-first'"
                 advice = "write 'order: stop-first'"
         what = f"'{home.data}'" if home.data else f"at {home.target}"
         alike.setdefault((home.kind, reason, advice), []).append(what)
@@ -117,8 +117,8 @@ def list_warnings(spec: ApiObject, missing_disk: str) -> Iterator[str]:
         if kind is homes.Kind.NOWHERE:
             risk = f"begins each task with empty {volumes}"
         elif not Service(spec).is_single:
-            risk = f"has separate files in {volumes} on each host, in no backup"
+            risk = f"has separate files in {volumes} on each host, without backups"
         else:
-            risk = f"keeps {volumes} on its host, in no backup"
-        remedy = f"; to change that, {advice}" if advice else ""
+            risk = f"keeps {volumes} on its host, without backups"
+        remedy = f". To change that, {advice}" if advice else ""
         yield f"{risk}, since {reason}{remedy}."

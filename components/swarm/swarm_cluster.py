@@ -558,7 +558,7 @@ def _check(owner: str, args: SwarmClusterArgs) -> None:
         hosts = [*args["managers"], *args.get("workers", ())]
         managers = len(args["managers"])
         if expected := validators.manager_count(managers):
-            reason = "since an even number tolerates no more failures"
+            reason = "since an even number does not improve fault tolerance"
             checks.require("managers", managers, f"{expected} hosts, {reason}")
 
         names = [host.host_name for host in hosts]

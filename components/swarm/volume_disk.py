@@ -114,8 +114,8 @@ def put_on_disk(
 
     if followers and found.drained:
         raise inputs.ComponentError(
-            f"Host '{found.name}' must not be drained while it has the volumes of "
-            f"{', '.join(followers)}; choose another storageHost, too."
+            f"Host '{found.name}' cannot be drained while it stores the volumes of "
+            f"{', '.join(followers)}. Choose another storageHost in the same update."
         )
     for name in followers:
         disk.follow(specs[name])
@@ -188,8 +188,9 @@ class VolumeDisk(pulumi.ComponentResource):
             checks.check(VolumeDiskArgs, args)
             if 0 < present_gib <= disk.MOST_GROWN_GIB < args["size_gib"]:
                 expected = (
-                    f"at most {disk.MOST_GROWN_GIB}, since Azure grows no attached disk "
-                    "past that; for more, begin a new stack with a backup as storageSource"
+                    f"at most {disk.MOST_GROWN_GIB}, because Azure cannot grow an attached "
+                    "disk beyond that (for more, create a new stack with a backup as "
+                    "storageSource)"
                 )
                 checks.require("size_gib", args["size_gib"], expected)
         former_hosts = failover.list_former_hosts(name, args["host"].host_name)

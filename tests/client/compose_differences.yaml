@@ -5,7 +5,7 @@
   lines:
     - 'only we refuse: .*(provider|volumes_from|pre_start) is refused'
     - 'only we refuse: .*count must be a number, since a swarm cannot assign all devices of a node'
-    - 'only we refuse: .*must be a number of processors with at most nine decimals'
+    - 'only we refuse: .*must be a number of CPUs with at most nine decimals'
     - 'only we refuse: .*file conflicts with driver'
 - reason: The default of a variable may span lines.
   lines:
@@ -18,7 +18,7 @@
     - 'only Compose refuses: .*already mounted as services.*tmpfs'
 - reason: Two entries for one target are refused. Compose keeps the last of them without a word.
   lines:
-    - 'only we refuse: .*(configs|volumes)\[1\] must have a target of its own'
+    - 'only we refuse: .*(configs|volumes)\[1\] must have a unique target'
 - reason: One port in two modes is one port. Compose publishes it twice, which a swarm refuses.
   lines:
     - 'we refuse what Compose prints: .*ports must publish each port once'

@@ -160,7 +160,7 @@ def test_the_network_to_the_hosts_fails_during_an_up(scenarios):
         "network between operator and hosts cut in mid-up, then up"
     ) as tally:
         with env.running_up() as run:
-            run.wait_for_output("tasks run the wanted spec")
+            run.wait_for_output("tasks are up to date")
             with mishaps.cut_network(env):
                 code, output = run.finish()
         env.up()
@@ -246,7 +246,7 @@ def test_sshd_restarts_during_an_up(scenarios):
         scenarios.under_load("sshd restarted on every host in mid-up") as tally,
         env.running_up() as run,
     ):
-        run.wait_for_output("tasks run the wanted spec")
+        run.wait_for_output("tasks are up to date")
         mishaps.restart_sshd(env)
         code, output = run.finish()
 

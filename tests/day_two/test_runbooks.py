@@ -231,7 +231,7 @@ def test_ci_finds_no_difference_after_a_killed_up(scenarios):
     env = scenarios.env
     env.edit(PAGE, lambda text: f"{text}\n<!-- third release -->\n")
     with env.running_up() as run:
-        run.wait_for_output("tasks run the wanted spec")
+        run.wait_for_output("tasks are up to date")
     locked = env.up(check=False)
 
     scenarios.lossless("runbook: what CI runs, after a killed up", run_workflow)

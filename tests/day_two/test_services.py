@@ -227,7 +227,7 @@ def test_the_edge_proxy_gets_a_new_image(scenarios):
             "bad image: crash loop",
             "examples/shop/api/Dockerfile",
             'ENTRYPOINT ["/bin/false"]\n',
-            "its tasks say: task: non-zero exit",
+            "tasks report: task: non-zero exit",
         ),
         (
             "bad image: never healthy",

@@ -57,7 +57,7 @@ def test_an_up_is_killed_while_the_disk_moves(ledger):
 
     with ledger.survives("an `up` killed while the disk moves"):
         with env.running_up() as run:
-            run.wait_for_output("moving the disk to worker-1-")
+            run.wait_for_output("moving the data disk to worker-1-")
         runbooks.follow_doctor(env, "waits for the disk")
 
     assert [task["Node"].rpartition("-")[0] for task in env.tasks("ledger_db")] == [

@@ -112,7 +112,7 @@ def test_a_killed_update_that_replaces_the_host_with_the_data_continues(laptop):
     laptop.check_out(release=False)
     env.pulumi("config", "set", "--path", "hostSizes.worker-0", "Standard_D8as_v5")
     with env.running_up() as run:
-        run.wait_for_output("moving the disk to worker-0-", environment.SECONDS)
+        run.wait_for_output("moving the data disk to worker-0-", environment.SECONDS)
 
     env.make("up")
 

@@ -54,7 +54,7 @@ def test_no_way_to_the_hosts_goes_before_the_next_one_has_worked(old, stack):
         stack.configure(**_WAYS[new])
         refused = stack.project.up()
 
-        assert "The old way to the hosts stays" in refused.error
+        assert "The previous access method is kept. Correct or revert" in refused.error
         assert before <= list_openings(stack.project.save().azure)
 
     stack.ways = {new}

@@ -8,7 +8,9 @@ from tests.sandbox import pulumi_project
 
 _OWN = {"operatorNetworks": ["20.1.2.3/32"]}
 _EMPTY = azure_cli.make_usage("standardBASv2Family", "Standard BASv2 Family vCPUs", 0)
-_PROBLEM = "Your quota 'Standard BASv2 Family vCPUs' has 0 free in westeurope, but"
+_PROBLEM = (
+    "Your quota 'Standard BASv2 Family vCPUs' has 0 vCPUs free in westeurope, but"
+)
 
 
 @pytest.fixture

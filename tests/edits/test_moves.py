@@ -10,10 +10,7 @@ import pytest
 from tests.edits import plans
 from tests.edits.memory_project import MemoryProject
 
-_LOSS = (
-    "Service 'shop_store' has volume 'shop_data' in another swarm than the one that it "
-    "starts in after this change"
-)
+_LOSS = "Service 'shop_store' has volume 'shop_data' in its current swarm. After this change"
 
 
 @pytest.fixture
@@ -126,7 +123,9 @@ def test_no_second_swarm_starts_while_a_worker_is_in_one(project):
     refused = project.preview(), project.up("--skip-preview", "--continue-on-error")
 
     assert [
-        run.code != 0 and "No second swarm is started" in run.output for run in refused
+        run.code != 0
+        and "Cannot start a second swarm: a swarm already runs on" in run.output
+        for run in refused
     ] == [True, True]
     assert (project.list_objects(), project.list_tasks()) == (objects, tasks)
 
@@ -200,7 +199,7 @@ def test_a_refused_move_cannot_be_taken_back_by_half(store):
     refused = store.preview(), store.up("--skip-preview")
 
     assert [
-        run.code != 0 and "Take that update back as a whole" in run.output
+        run.code != 0 and "Revert all changes of that update" in run.output
         for run in refused
     ] == [True, True]
     store.name = "swarm"

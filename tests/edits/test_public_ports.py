@@ -70,7 +70,7 @@ def test_a_udp_port_that_the_first_release_left_closed_stays_so(stack, publish):
     up(stack)
     forget_held_ports(stack)
     publish("80:80, 53:53/udp")
-    advice = """To open that, set 'publicPorts: [80, "53/udp"]'"""
+    advice = """To allow access, set 'publicPorts: [80, "53/udp"]'"""
 
     assert advice in up(stack)
     assert list_rules(stack) == ["tcp-80"]
@@ -78,7 +78,7 @@ def test_a_udp_port_that_the_first_release_left_closed_stays_so(stack, publish):
     publish("80:80, 53:53/udp, 123:123/udp")
     assert list_opened(up(stack)) == ["UDP port 123 of app_dns"]
     stack.project._run("refresh", "--yes", "--skip-preview")
-    assert "does not reach UDP port 53 of app_dns" in up(stack)
+    assert "access to UDP port 53 of app_dns" in up(stack)
     assert list_rules(stack) == ["tcp-80", "udp-123"]
 
 

@@ -34,7 +34,7 @@ def _list_services(result):
 def test_the_managers_take_a_schedule_over_only_when_they_are_told(stack, tmp_path):
     _declare(stack, tmp_path, job=_JOB, cron=_CRONJOB)
     first = stack.project._run("up", "--yes", "--skip-preview").stdout
-    assert "swarm-cronjob starts job_it. If you remove it" in first
+    assert "swarm-cronjob starts job_it. If you remove swarm-cronjob" in first
 
     _declare(stack, tmp_path, job=_JOB)
     removed = stack.project._run("preview").stdout
@@ -50,4 +50,4 @@ def test_the_managers_take_a_schedule_over_only_when_they_are_told(stack, tmp_pa
     handed = _JOB | {"deploy": _JOB["deploy"] | {"mode": "replicated-job"}}
     _declare(stack, tmp_path, job=handed)
     told = stack.project._run("preview").stdout
-    assert "would double or end its runs; remove service 'cron_it'" in told
+    assert "would duplicate or abort its runs. Remove service 'cron_it'" in told

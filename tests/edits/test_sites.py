@@ -61,7 +61,7 @@ def test_secret_variables_reach_the_proxies_and_nothing_that_is_written(watched)
     assert middlewares["key"]["headers"] == {
         "customRequestHeaders": {"X-Key": f"Bearer {_KEY}"}
     }
-    assert "correct the variable USERS." in refused
+    assert "Correct the variable USERS." in refused
     assert "Traceback" not in refused
     assert watched.list_traces() == []
 
@@ -74,7 +74,7 @@ def test_only_a_site_that_already_ran_open_may_stay_so(watched, tmp_path):
     upgraded = watched.up()
     later = watched.run("preview")
 
-    assert f"must not open {_LOSS}" in edited
+    assert f"would expose {_LOSS}" in edited
     assert f"opens {_LOSS}" in upgraded
     assert f"opens {_LOSS}" in later
     assert "error" not in upgraded + later

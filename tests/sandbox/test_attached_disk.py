@@ -237,7 +237,7 @@ def test_nothing_stops_while_another_container_uses_the_disk(environment):
         "docker run -d --name by-hand --network none -v shop_data:/data tools /busybox sleep 600"
     )
 
-    with pytest.raises(kit.ResourceError, match="remove by-hand on host 'front' first"):
+    with pytest.raises(kit.ResourceError, match="Remove by-hand on host 'front' first"):
         environment.bring(environment.back)
 
     environment.front.run("docker rm --force by-hand")
@@ -357,7 +357,7 @@ def test_the_disk_leaves_a_host_that_hangs_and_one_that_is_lost(environment):
     assert [
         message for message in environment.messages if "without a snapshot" in message
     ] == []
-    assert "stopping back, which does not answer" in environment.messages
+    assert "stopping back, which does not respond" in environment.messages
     assert environment.find_task()[1] == "front"
     assert environment.read_rows(front)[: len(rows)] == rows
     assert azure.read(environment.disk)["managedBy"] == front.resource.id

@@ -59,7 +59,7 @@ def test_the_error_about_a_failing_container_has_its_last_lines():
     )
 
     with pytest.raises(
-        LocalEngineError, match=r"does not keep running; its last lines: (no room\s?)+$"
+        LocalEngineError, match=r"has exited\. Its log ends with: (no room\s?)+$"
     ):
         call(lambda engine: engine.execute(NAME, "true"))
 
@@ -93,7 +93,7 @@ def test_the_error_about_a_container_that_ends_during_a_step_has_its_last_lines(
     start(script="sleep 1; echo no room; exit 1")
 
     with pytest.raises(
-        LocalEngineError, match=r"does not keep running; its last lines: no room$"
+        LocalEngineError, match=r"has exited\. Its log ends with: no room$"
     ):
         call(lambda engine: engine.execute(NAME, "sleep 30"))
 
@@ -102,7 +102,9 @@ def test_the_error_has_lines_that_reach_the_log_after_the_step_was_killed():
     # A busy engine reports the end of the step before it has logged the last lines.
     start(script="until test -e /step; do sleep 0.1; done; sleep 1; echo no room")
 
-    with pytest.raises(ContainerEnded, match=r"its last lines: no room$"):
+    with pytest.raises(
+        ContainerEnded, match=r"has exited\. Its log ends with: no room$"
+    ):
         call(lambda engine: engine.execute(NAME, "touch /step; kill -9 $$"))
 
 

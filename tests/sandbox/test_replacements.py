@@ -61,15 +61,14 @@ def test_a_renamed_resource_is_created_before_the_old_one_is_deleted(
         (
             "location",
             "northeurope",
-            "location must be 'westeurope', where this stack is (another region needs "
-            "a stack of its own)",
+            "location must be 'westeurope', where this stack is deployed (a different "
+            "region requires a new stack)",
         ),
         (
             "addressSpace",
             "10.90.0.0/16",
-            "address_space must be '10.125.0.0/16', "
-            "where this stack is (another address space needs a stack of its "
-            "own)",
+            "address_space must be '10.125.0.0/16', where this stack is deployed (a "
+            "different address space requires a new stack)",
         ),
     ],
 )

@@ -102,5 +102,5 @@ def test_a_sweep_without_an_engine_reports_it(tmp_path):
 
     assert (done.returncode, done.stdout) == (1, "")
     assert done.stderr.startswith(
-        f"Docker's engine at {tmp_path}/none.sock does not answer: "
+        f"Docker's engine at {tmp_path}/none.sock does not respond: "
     )

@@ -197,7 +197,7 @@ def test_an_uncovered_type_is_refused_with_a_list_of_the_covered_ones(azure):
         azure.client.check("azure-native:web:WebApp", {})
 
     assert (
-        "does not cover 'azure-native:web:WebApp'; it covers azure-native:"
+        "does not support 'azure-native:web:WebApp'. It supports azure-native:"
         in caught.value.details()
     )
 

@@ -248,7 +248,7 @@ def test_an_application_answers_despite_all_obstacles(machine):
     )
 
     assert (
-        "This machine uses 10.80.0.0/17 already, so the subnet has 172.16.0.0/17 here."
-        in output
+        "This machine already uses 10.80.0.0/17, so the sandbox gives the subnet "
+        "172.16.0.0/17 instead." in output
     )
     assert re.search(r"shop_edge:80 +http://127\.\S+ +200 in ", output), output

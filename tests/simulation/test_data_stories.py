@@ -78,7 +78,7 @@ def test_two_copies_are_refused_until_somebody_chooses():
         refusal = story.fail(storage_host="worker-0")
         story.up(allowed=_ALLOWED)
 
-    assert f"separate files on {worker} and on the disk for volumes" in refusal
+    assert f"separate files on {worker} and on the data disk" in refusal
     assert first_rows in [folder.rows for folder in story.volumes.disk.values()]
 
 

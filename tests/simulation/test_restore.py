@@ -71,7 +71,7 @@ def test_a_restore_waits_until_no_other_container_has_the_volume(story):
     shell = story.volumes.start_by_hand(host, "eager_turing", "shop_data")
 
     with pytest.raises(
-        kit.ResourceError, match=f"remove eager_turing on host '{host}'"
+        kit.ResourceError, match=f"Remove eager_turing on host '{host}'"
     ):
         virtual_time.run(story.restore(_MONDAY))
     shell.runs = False

@@ -59,7 +59,7 @@ class Story:
 
     def accept_loss(self, refusal):
         """Run the command that a refusal prints."""
-        command = re.search(r'to accept that, run "(.*?)"', refusal)[1]
+        command = re.search(r'To accept this data loss, run "(.*?)"', refusal)[1]
         program, *words = shlex.split(command)
         assert program == "azure-swarm"
         self.ada.must(shlex.join(words), cloud=None)

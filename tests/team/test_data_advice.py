@@ -41,7 +41,7 @@ def _start_on_worker(lab):
 
 def test_a_service_that_may_run_on_the_storage_host_moves_to_the_data_disk(fast_lab):
     story = _start_on_worker(fast_lab)
-    advice = "let all of them run and fit on the storageHost"
+    advice = "make sure that all of these services can run and fit on the storageHost"
     assert advice in story.first
     assert advice in " ".join(story.ada.run("doctor").text.split())
 
@@ -58,7 +58,10 @@ def test_a_new_constraint_is_accepted_together_with_a_new_storage_host(fast_lab)
 
     refusal = story.refuse(db=service("data:/data", deploy=ON_WORKER))
 
-    assert "to keep it, let all of them run and fit on the storageHost" in refusal
+    assert (
+        "to keep the files, make sure that all of these services can run and fit on the "
+        "storageHost"
+    ) in refusal
     with story.keeping():
         story.ada.set("dev", storageHost="worker-0")
         story.up()
@@ -94,7 +97,7 @@ def test_the_storage_host_is_drained_once_another_host_is_chosen(fast_lab):
     story = Story(fast_lab, hosts, db=service("data:/data"))
     story.ada.set("dev", drainedHosts=["worker-0"])
 
-    assert "choose another storageHost" in story.refuse()
+    assert "Choose another storageHost" in story.refuse()
     with story.keeping():
         story.ada.set("dev", storageHost="manager-0")
         story.up()
@@ -106,7 +109,7 @@ def test_a_host_loses_its_label_after_a_separate_update_has_moved_its_volume(fas
     story = Story(fast_lab, hosts, db=service("data:/data", deploy=labelled))
     story.ada.set("dev", hostLabels=None)
 
-    assert "answers and stays as it is" in story.refuse(db=service("data:/data"))
+    assert "is reachable and unchanged" in story.refuse(db=service("data:/data"))
     with story.keeping():
         story.ada.set("dev", **hosts)
         story.up()
@@ -137,7 +140,9 @@ def test_removing_one_copy_of_a_volume_selects_the_other(fast_lab):
     rows = {host: story.volumes.put_on_host(host, "notes_data") for host in hosts}
 
     refusal = story.refuse(db=service("data:/data"))
-    advice = re.search(r"for those on (\S+), .* 'docker volume rm (\S+)'", refusal)
+    advice = re.search(
+        r"to use the copy on (\S+), .* 'docker volume rm (\S+)'", refusal
+    )
     for host in hosts.keys() - {advice[1]}:
         del hosts[host].files.volumes[advice[2]]
     story.up()
@@ -150,7 +155,7 @@ def test_a_volume_moves_after_the_named_container_is_removed(fast_lab):
     host = _find_host(story)
     story.volumes.start_by_hand(host, "debug", "notes_data")
 
-    assert f"remove debug on host '{host}'" in story.refuse(db=service("data:/data"))
+    assert f"Remove debug on host '{host}'" in story.refuse(db=service("data:/data"))
     with story.keeping():
         del fast_lab.machines["dev"].all[host].files.containers["debug"]
         story.up()
@@ -178,7 +183,9 @@ def test_an_existing_share_is_used_once_its_options_are_declared(fast_lab):
     story = Story(fast_lab, db=service("other:/other"))
     rows = story.volumes.put_on_host(_find_host(story), "notes_data", options=_NFS)
 
-    assert "declare these in the compose" in story.refuse(web=service("data:/data"))
+    assert "Declare the driver and options in the compose" in story.refuse(
+        web=service("data:/data")
+    )
     story.declared = {"data": {"driver_opts": _NFS}}
     story.up()
 
@@ -194,7 +201,7 @@ def test_another_name_applies_new_options_to_the_same_folder(fast_lab):
     story.declared = {"first": changed}
     story.edit()
 
-    assert "give it another name" in story.ada.must("preview").text
+    assert "give the volume another name" in story.ada.must("preview").text
     with story.keeping():
         story.declared = {"second": changed}
         story.up(db=service("second:/data"))
@@ -235,7 +242,7 @@ def test_a_data_folder_is_mounted_by_the_name_of_its_volume(fast_lab):
     story = Story(fast_lab, db=service("./data:/data"))
     story.declared = {"data": {"name": "notes_folder.data"}}
 
-    assert "mount that volume instead" in story.refuse()
+    assert "Mount that volume instead" in story.refuse()
     with story.keeping():
         story.up(db=service("data:/data"))
 

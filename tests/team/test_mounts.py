@@ -142,7 +142,7 @@ def test_a_folder_keeps_its_files_under_another_name_but_not_on_another_host(fas
     database = service("/srv/pg:/data", deploy=ON_WORKER)
     story = Story(fast_lab, {"workers": "1"}, {"pg": _BOUND}, db=database)
 
-    assert "can only start on others" in story.refuse(
+    assert "can only start on other nodes" in story.refuse(
         db=service("pg:/data", deploy=_TIED)
     )
     with story.keeping():
@@ -150,7 +150,9 @@ def test_a_folder_keeps_its_files_under_another_name_but_not_on_another_host(fas
             db=service("pg:/data", deploy=ON_WORKER)
         )
         story.declared = {}
-        assert "keep it as it is" not in story.up(db=service("pg:/data"))
+        assert "Docker does not change existing volumes" not in story.up(
+            db=service("pg:/data")
+        )
 
 
 @pytest.mark.long

@@ -95,7 +95,7 @@ def test_all_obstacles_are_reported_at_once_and_nothing_changes(lab):
         "3. Your roles are missing permissions that this stack needs.",
         "4. You may not assign roles, but this stack needs role assignments.",
         "5. Azure does not offer Standard_D2as_v5 to your subscription in zone 3 of swedencentral.",
-        "6. Your quota 'Total Regional vCPUs' has 4 free in swedencentral, "
+        "6. Your quota 'Total Regional vCPUs' has 4 vCPUs free in swedencentral, "
         "but manager-0, manager-1, manager-2, net-jump need 8.",
     ]
     assert result.code == 1

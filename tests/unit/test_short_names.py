@@ -70,6 +70,6 @@ asyncio.run(resource_manager.ResourceManager().send("GET", "/"))
 """)
 
     assert done.stderr.splitlines()[-1].endswith(
-        "ResourceError: The provider of azure-swarm-core cannot ask Azure: "
-        "run `python -m azure_swarm.plugins` where azure-swarm is installed."
+        "ResourceError: The provider of azure-swarm-core cannot call Azure. "
+        "Run `python -m azure_swarm.plugins` where azure-swarm is installed."
     )

@@ -132,9 +132,8 @@ def test_what_azure_will_refuse_is_said_before_the_question(azure, capsys):
     smoke.main(["--cloud", "azure"])
 
     assert capsys.readouterr().err.startswith(
-        "Your quota 'Standard BASv2 Family vCPUs' has 0 free in northeurope, "
-        "but the jump host, the manager, the "
-        "second worker need 6: "
+        "Your quota 'Standard BASv2 Family vCPUs' has 0 vCPUs free in northeurope, "
+        "but the jump host, the manager, the second worker need 6: "
     )
 
 

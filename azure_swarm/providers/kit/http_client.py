@@ -16,7 +16,7 @@ Connect = Callable[[], Awaitable[tuple[Any, Any]]]
 """A function that opens a connection and returns an asyncio or asyncssh reader and writer."""
 
 _MOST_BYTES = 65_536
-_CUT_OFF = "the connection ended before the answer did"
+_CUT_OFF = "the connection closed before the response was complete"
 
 
 class HttpClient:

@@ -391,7 +391,7 @@ async def _read(
         if error.may_be_gone:
             if os.environ.get(FORCE) == "1":
                 return None
-            reason += f" If it is gone for good, refresh with {FORCE}=1."
+            reason += f" If it is permanently lost, refresh with {FORCE}=1."
         if type_.outputs and not state.keys() & type_.outputs:
             # An import, or an interrupted create: the state has no id to keep.
             raise ResourceError(reason) from error

@@ -107,11 +107,11 @@ if __name__ == "__main__":
     hosts = sys.argv[1] if len(sys.argv) > 1 else _DEFAULT
     if hosts not in HOSTS:
         offers = ", ".join(HOSTS)
-        sys.exit(f"azure-swarm: the image of hosts is one of {offers}; got '{hosts}'.")
+        sys.exit(f"azure-swarm: the host image must be one of {offers}; got '{hosts}'.")
     engine = sys.argv[2] if len(sys.argv) > 2 else ""
     if engine not in ("", *list_engines()):
         engines = ", ".join(list_engines())
-        sys.exit(f"azure-swarm: the engine is one of {engines}; got '{engine}'.")
+        sys.exit(f"azure-swarm: the engine must be one of {engines}; got '{engine}'.")
     print(f"release={HOSTS[hosts]}")
     print(f"base={base_image(hosts)}")
     print(f"pulled={pulled_image(hosts)}")

@@ -161,7 +161,7 @@ class VirtualMachine(arm.ArmType):
         references = inputs["networkProfile"].get("networkInterfaces") or []
         if len(references) != 1:
             raise kit.ResourceError(
-                "The sandbox covers one interface per machine; "
+                "The sandbox supports only one interface per machine; "
                 f"'{record.name}' has {len(references)}."
             )
         return self.require(arm.id_of(references[0]))

@@ -143,7 +143,7 @@ class LoadBalancer(arm.ArmType):
         for rule in inputs["loadBalancingRules"]:
             if rule.get("protocol") not in covered:
                 raise kit.ResourceError(
-                    "The sandbox covers TCP rules, and UDP rules at a public address; "
+                    "The sandbox supports TCP rules, and UDP rules at a public IP address; "
                     f"'{rule.get('name')}' has {rule.get('protocol')!r}."
                 )
             keys = ["frontendIPConfiguration", "backendAddressPool"]
@@ -211,7 +211,7 @@ class NetworkInterface(arm.ArmType):
         count = len(inputs["ipConfigurations"])
         if count != 1:
             raise kit.ResourceError(
-                "The sandbox covers one IP configuration per interface; "
+                "The sandbox supports only one IP configuration per interface; "
                 f"'{record.name}' has {count}."
             )
 
@@ -224,7 +224,7 @@ class NetworkInterface(arm.ArmType):
         # follows one.
         if group_id and arm.id_of(subnet.inputs.get("networkSecurityGroup")):
             raise kit.ResourceError(
-                "The sandbox covers a security group on an interface or on its subnet, "
+                "The sandbox supports a security group on an interface or on its subnet, "
                 f"not on both; '{record.name}' has one, and so has '{subnet.name}'."
             )
 

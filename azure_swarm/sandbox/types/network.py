@@ -95,7 +95,7 @@ class Subnet(arm.ArmType):
             # connect as they do on Azure.
             if arm.refers(sibling.id, network.id) and sibling.name != record.name:
                 raise kit.ResourceError(
-                    "The sandbox covers one subnet per virtual network; "
+                    "The sandbox supports only one subnet per virtual network; "
                     f"'{network.name}' has '{sibling.name}' already."
                 )
 
@@ -135,9 +135,10 @@ class Subnet(arm.ArmType):
             if await self._driver.create_subnet(placed):
                 return
         raise kit.ResourceError(
-            f"Subnet '{record.name}' finds no free range on this machine in place of "
-            f"{inputs['addressPrefix']}: remove networks that you do not need "
-            "('docker network ls'), or choose another addressSpace."
+            f"Subnet '{record.name}' cannot use {inputs['addressPrefix']}, "
+            "and this machine has no other free IP range. "
+            "Remove networks that you do not need ('docker network ls'), "
+            "or choose another addressSpace."
         )
 
     async def create(self, context: kit.Context, inputs: kit.Plain) -> kit.CreateResult:
@@ -147,8 +148,8 @@ class Subnet(arm.ArmType):
         actual = str(addresses.range_of(self.require(created.id)))
         if actual != requested:
             context.info(
-                f"This machine uses {requested} already, "
-                f"so the subnet has {actual} here."
+                f"This machine already uses {requested}, "
+                f"so the sandbox gives the subnet {actual} instead."
             )
         return created
 
@@ -240,7 +241,7 @@ def _validate_rule(group: Record, rule: packet_filter.Rule) -> None:
         covered = ", ".join(sorted(packet_filter.COVERED))
         raise kit.ResourceError(
             f"Security rule '{rule['name']}' of '{group.name}' has properties that the "
-            f"sandbox does not cover: {', '.join(unknown)}; covered are {covered}."
+            f"sandbox does not support: {', '.join(unknown)}. It supports {covered}."
         )
     packet_filter.refuse_uncovered(rule)
 

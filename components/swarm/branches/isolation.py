@@ -116,14 +116,17 @@ def read(
     hosts = branches.map_hosts(found, name)
     if not hosts:
         raise inputs.ComponentError(
-            "A branch needs a service with a router such as Host(`example.org`), to "
-            "which it adds its name; got none. azure-swarm's docs/sites.md has the labels."
+            "A preview environment derives its hostname from a router, "
+            "but no service has one. Give a service a label such as "
+            "'traefik.http.routers.web.rule: Host(`example.org`)'."
         )
     try:
         http = built_in.finish(found, environment.outputs)
         http = branches.confine(http, name, hosts)
     except errors.Refusal as refusal:
-        raise inputs.ComponentError(f"A branch's rule {refusal.text}") from refusal
+        raise inputs.ComponentError(
+            f"A preview environment's rule {refusal.text}"
+        ) from refusal
     own_sites = [_move(site, hosts) for site in found.sites if site.name in hosts]
 
     for section in ("networks", "configs", "secrets"):
@@ -192,13 +195,17 @@ def _separate_objects(
         is_external = declaration.get("external")
         if section == "networks" and original == "host":
             text = (
-                "must not be the hosts' network in a branch: the stack has its ports."
+                "must not be the host network in a preview environment, "
+                "because the main stack uses the hosts' ports."
             )
             raise project.refuse((section, key), text)
         if is_external and original in own:
             declaration["name"] = own[original]
         elif is_external and section != "networks":
-            project.warn((section, key), "is external, so the branch reads the stack's")
+            project.warn(
+                (section, key),
+                "is external, so the preview environment shares it with the main stack",
+            )
         else:
             for field in ("name", "external", "ipam", "enable_ipv6"):
                 declaration.pop(field, None)
@@ -220,8 +227,9 @@ def _separate_services(project: compose.Project) -> None:
                 continue
             if source.endswith(".sock") or not volume.get("read_only"):
                 text = (
-                    "must be a named volume, or read-only and no socket, since a branch "
-                    f"shares its hosts with the stack; got {errors.show(source)}."
+                    "must be a named volume, or read-only and not a socket, "
+                    "because a preview environment shares its hosts with the main stack; "
+                    f"got {errors.show(source)}."
                 )
                 raise project.refuse(("services", key, "volumes", index), text)
 

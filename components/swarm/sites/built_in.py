@@ -110,7 +110,7 @@ class SiteOptions(inputs.Options):
         Return a description of the expected names, or None if they are valid.
         """
         if self.sites and sites.APPLICATION in applications:
-            return f"without the name {sites.APPLICATION}, which the setting of this name uses"
+            return f"without the name {sites.APPLICATION}, which a built-in application uses"
         return None
 
 

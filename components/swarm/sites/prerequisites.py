@@ -72,8 +72,9 @@ class Sites(pulumi.ComponentResource):
             self._warn_of_rate_limit(set(self.routes.names) - _read_known_names())
         if _has_first_proxies():
             pulumi.warn(
-                "With this version of azure-swarm, the proxies restart for a Traefik with "
-                "security fixes. A cluster with one host does not answer meanwhile.",
+                "With this version of azure-swarm, the proxies restart to update Traefik "
+                "with security fixes. "
+                "A cluster with one host has downtime during the restart.",
                 self,
             )
 
@@ -135,10 +136,10 @@ class Sites(pulumi.ComponentResource):
         for domain, count in counts.items():
             if count > _MOST_NEW_NAMES:
                 pulumi.warn(
-                    f"{count} new names in {domain} need a certificate, but Let's Encrypt "
-                    f"gives a domain {_MOST_NEW_NAMES} at once, and then one every 202 "
-                    "minutes: add the most important names first, or set another "
-                    "acmeDirectory.",
+                    f"{count} new names in {domain} need a certificate, "
+                    f"but Let's Encrypt issues only {_MOST_NEW_NAMES} per domain at once, "
+                    "and then one every 202 minutes. "
+                    "Add the most important names first, or set another acmeDirectory.",
                     self,
                 )
 
@@ -160,6 +161,6 @@ def _read_known_names() -> set[str]:
 
 def _describe_records(names: Sequence[str], address: str | None) -> str:
     """Return a message that lists the DNS records that the user must create."""
-    target = address or "(the address that `up` prints)"
+    target = address or "(the IP address that `up` prints)"
     lines = [f"  {name}.  A  {target}" for name in names]
     return "\n".join(["The sites need these DNS records:", *lines])

@@ -290,8 +290,7 @@ def test_external_objects_are_found_by_name(stack, tmp_path):
 
     assert str(caught.value) == (
         "Service 'shop_web' needs config 'given' and network 'outside' and secret "
-        "'hidden', which the swarm does not "
-        "have; create it first."
+        "'hidden', which the swarm does not have. Create it first."
     )
     assert len(_map_running_tasks(stack.engine)) == 1
     assert stack.operations == []
@@ -352,7 +351,7 @@ def test_a_failed_job_fails_the_run_with_the_end_of_its_log(stack, tmp_path):
 
     lines = str(caught.value).splitlines()
     assert lines[0].startswith(
-        "Service 'shop_migrate' failed: 0 of 1 tasks of the job are complete; its tasks say: "
+        "Service 'shop_migrate' failed: 0 of 1 tasks of the job are complete; tasks report: "
     )
     assert lines[1] == "Its log ends with:"
     assert sorted(lines[2:]) == ["  creating tables", "  no such host"]

@@ -292,19 +292,19 @@ def test_what_only_one_service_can_have_changes_hands(engine, project):
     project.up()
 
     assert (
-        "Port 80 moves from service 'shop_web' to 'shop_api', and does not answer for some seconds."
+        "Port 80 moves from service 'shop_web' to 'shop_api', with a few seconds of downtime."
         in renamed
     )
     assert (
-        "Port 81 moves from service 'shop_api' to 'shop_front', "
-        "and does not answer for some seconds." in renamed
-    )
-    assert (
-        "Port 82 moves from service 'shop_edge' to 'shop_door', one node after the other."
+        "Port 81 moves from service 'shop_api' to 'shop_front', with a few seconds of downtime."
         in renamed
     )
     assert (
-        "cannot change its mode from Replicated to Global; it does not answer in between."
+        "Port 82 moves from service 'shop_edge' to 'shop_door', one node at a time."
+        in renamed
+    )
+    assert (
+        "cannot change its mode from Replicated to Global. This causes downtime."
         in renamed
     )
     assert "Port 82 moves from service 'shop_door' to 'store_door'" in moved
@@ -341,8 +341,8 @@ def test_a_preview_shows_what_adoption_would_change(engine, project):
 
     assert refused.returncode != 0
     missing = (
-        "Service 'shop_web' needs config 'given', which the swarm does not have; "
-        "create it first."
+        "Service 'shop_web' needs config 'given', which the swarm does not have. "
+        "Create it first."
     )
     assert missing in refused.stdout + refused.stderr
     assert (
@@ -355,7 +355,9 @@ def test_a_preview_shows_what_adoption_would_change(engine, project):
     )
     assert sorted(variables) == ["PASSWORD", "ZONE"]
     images = rf"{_REGISTRY}/box:1 -> {_REGISTRY}/box:2{_DIGEST}\."
-    assert re.search(rf"Service 'shop_web' gets another image: {images}", preview)
+    assert re.search(
+        rf"Service 'shop_web' will use a different image: {images}", preview
+    )
     assert _map_running_tasks(engine) == deployed
 
 
@@ -376,7 +378,7 @@ def test_all_tasks_run_the_digest_that_the_tag_meant_at_the_last_up(engine, proj
     assert set(scaled) == set(first)
     images = rf"{_REGISTRY}/box:2{_DIGEST} -> {_REGISTRY}/box:2{_DIGEST}\."
     assert re.search(
-        rf"Service 'shop_web' gets another image, since the tag has moved: {images}",
+        rf"Service 'shop_web' will use a different image, since the tag has moved: {images}",
         preview,
     )
     assert len(set(_list_images(engine))) == 1

@@ -46,8 +46,8 @@ def test_a_short_name_is_an_image_of_the_marketplace(name, text):
 )
 def test_an_image_of_generation_1_is_refused_since_azure_launches_none_trusted(text):
     assert images.rule(text) == (
-        "an image of generation 2, such as Debian:debian-13:13-gen2:latest: "
-        "Azure launches no other one trusted"
+        "a generation 2 image, such as Debian:debian-13:13-gen2:latest, "
+        "which Trusted Launch requires"
     )
 
 
@@ -77,11 +77,11 @@ def test_an_image_of_generation_2_or_without_trusted_launch_fits(text):
     ],
 )
 def test_an_image_of_windows_is_refused(text):
-    assert images.rule(text) == "an image of Linux"
+    assert images.rule(text) == "a Linux image"
 
 
-_X64 = "a size with x64 processors (no letter p), like the image"
-_ARM = "a size with Arm processors (with the letter p), like the image"
+_X64 = "a size with the x64 architecture (no letter p), like the image"
+_ARM = "a size with the Arm architecture (with the letter p), like the image"
 
 
 @pytest.mark.parametrize(
@@ -136,7 +136,7 @@ _TRUSTED = "a size with Trusted Launch, such as Standard_D2as_v5"
         (
             "flatcar",
             "Standard_D2_v3",
-            "a size for images of generation 2, such as Standard_D2as_v5",
+            "a size that supports generation 2 images, such as Standard_D2as_v5",
         ),
         (_MANAGED, "Standard_D2_v3", None),
     ],

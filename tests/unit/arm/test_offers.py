@@ -41,7 +41,7 @@ def test_nothing_is_wrong_with_sizes_that_azure_offers(folder):
     )
 
 
-_QUOTA = "request more on the page Quotas of Azure's portal"
+_QUOTA = "request more on the Quotas page of the Azure portal"
 
 
 @pytest.mark.parametrize(
@@ -54,13 +54,13 @@ _QUOTA = "request more on the page Quotas of Azure's portal"
                 ),
                 *azure_cli.USAGES[3:],
             ],
-            "Your quota 'Standard BASv2 Family vCPUs' has 0 free in westeurope, "
-            "but manager-0, worker-0 need 4: "
-            f"{_QUOTA}, or choose another size, such as Standard_D2as_v5.",
+            "Your quota 'Standard BASv2 Family vCPUs' has 0 vCPUs free in westeurope, "
+            f"but manager-0, worker-0 need 4: {_QUOTA}, or choose another size, "
+            "such as Standard_D2as_v5.",
         ),
         (
             [azure_cli.make_usage("cores", "Total Regional vCPUs", 10, 8)],
-            "Your quota 'Total Regional vCPUs' has 2 free in westeurope, "
+            "Your quota 'Total Regional vCPUs' has 2 vCPUs free in westeurope, "
             f"but manager-0, worker-0 need 4: {_QUOTA}.",
         ),
     ],
@@ -89,9 +89,8 @@ def test_a_quota_that_is_too_small_is_named(folder, usages, problem):
         ),
         (
             {"TrustedLaunchDisabled": "True"},
-            "Azure has no Trusted Launch for Standard_B2als_v2: "
-            "choose another size for manager-0, worker-0, such as "
-            "Standard_D2as_v5.",
+            "Azure does not support Trusted Launch for Standard_B2als_v2: "
+            "choose another size for manager-0, worker-0, such as Standard_D2as_v5.",
         ),
     ],
     ids=["region", "zone", "trusted launch"],

@@ -37,12 +37,12 @@ def _refuse(models, subnet_size=24):
         ("deploy: {replicas: 9}", ""),
         (
             "deploy: {replicas: 10}",
-            "14 addresses (10 for tasks, 1 for services, 3 for nodes)",
+            "14 IP addresses (10 for tasks, 1 for services, 3 for nodes)",
         ),
         ("deploy: {replicas: 10, endpoint_mode: dnsrr}", ""),
         (
             "deploy: {replicas: 11, endpoint_mode: dnsrr}",
-            "14 addresses (11 for tasks, 0 for services, 3 for nodes)",
+            "14 IP addresses (11 for tasks, 0 for services, 3 for nodes)",
         ),
         (
             "deploy: {replicas: 11, placement: {constraints: [node.hostname == worker-0]}}",
@@ -58,7 +58,7 @@ def test_tasks_services_and_nodes_have_an_address_each(tmp_path, service, needs)
     )
 
     expected = (
-        f"Network 'shop_default' must have {needs}; its subnet, a /28, has 13."
+        f"Network 'shop_default' needs {needs}. Its subnet, a /28, has only 13."
         if needs
         else ""
     )
@@ -74,9 +74,8 @@ def test_published_services_share_the_ingress_network(tmp_path):
 
     assert _refuse(models, 23) == ""
     assert _refuse(models) == (
-        "Network 'ingress' must have 255 addresses (250 for tasks, 2 for services, "
-        "3 for nodes); its subnet, a /24, "
-        "has 253."
+        "Network 'ingress' needs 255 IP addresses (250 for tasks, 2 for services, "
+        "3 for nodes). Its subnet, a /24, has only 253."
     )
 
 
@@ -87,9 +86,7 @@ def test_ports_in_host_mode_need_no_address_on_the_ingress_network(tmp_path):
         f"services: {{a: {{image: a, ports: [{port}], deploy: {{mode: global}}}}}}",
     )
 
-    assert _refuse(models, 29).startswith(
-        "Network 'shop_default' must have 7 addresses"
-    )
+    assert _refuse(models, 29).startswith("Network 'shop_default' needs 7 IP addresses")
 
 
 @pytest.mark.parametrize(
@@ -112,9 +109,8 @@ def test_updates_need_room_for_new_tasks_beside_the_old_ones(
     )
 
     warning = (
-        "Network 'shop_default' has 13 addresses, "
-        f"but needs {needed} while new tasks and hosts start beside the old "
-        "ones; give it a larger subnet, or updates may hang."
+        f"Network 'shop_default' has 13 IP addresses, but needs {needed} while new tasks "
+        "and hosts start beside the old ones. Give it a larger subnet, or updates may hang."
     )
     assert addresses.list_warnings(models, _HOSTS, 24) == ([warning] if needed else [])
 
@@ -130,5 +126,5 @@ def test_the_program_refuses_a_full_network(tmp_path):
     )
 
     assert samples.refusal_of(program).startswith(
-        "Network 'shop_default' must have 7 addresses"
+        "Network 'shop_default' needs 7 IP addresses"
     )

@@ -102,8 +102,7 @@ def test_the_group_can_have_another_name_and_be_protected(file):
 def test_an_invalid_group_name_is_refused(file, name):
     assert _refusal(file=file, group_name=name) == (
         "ArmTemplate 'old': group_name must be at most 90 letters, "
-        "digits and any of '._()-', no '.' last; "
-        f"got {inputs.show(name)}."
+        f"digits and any of '._()-', not ending with '.'; got {inputs.show(name)}."
     )
 
 

@@ -77,7 +77,7 @@ def test_another_number_of_fault_domains_replaces_the_set_and_its_hosts():
         (
             "Workers",
             {},
-            "name must be lower-case letters, digits and '-', a letter first, "
+            "name must be lowercase letters, digits and '-', starting with a letter, "
             "at most 42 characters",
         ),
         ("workers", {"network": "net"}, "network must be a Network"),

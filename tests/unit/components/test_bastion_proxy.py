@@ -85,7 +85,8 @@ def test_the_error_of_a_failed_az_is_shown(folder):
     assert done.returncode == 1
     assert done.stderr == (
         "Please run az login\n"
-        "Azure Bastion 'net-bastion' opened no tunnel to 'manager-0': see the output of az above.\n"
+        "Azure Bastion 'net-bastion' did not open a tunnel to 'manager-0'. "
+        "See the output of az above.\n"
     )
 
 

@@ -125,7 +125,7 @@ def test_the_hosts_network_is_refused(read):
     agent = {"agent": {"image": "agent", "networks": ["outer"]}}
     networks = {"outer": {"external": True, "name": "host"}}
 
-    with pytest.raises(compose.ComposeError, match="must not be the hosts' network"):
+    with pytest.raises(compose.ComposeError, match="must not be the host network"):
         read(make_file(others=agent, networks=networks))
 
 
@@ -192,7 +192,12 @@ def test_a_secret_variable_reaches_the_routes_and_no_label(read):
 def test_applications_without_a_host_name_are_refused(read):
     labels = {"traefik.http.routers.shop.rule": "PathPrefix(`/`)"}
 
-    with pytest.raises(inputs.ComponentError, match="needs a service with a router"):
+    with pytest.raises(
+        inputs.ComponentError,
+        match=(
+            "preview environment derives its hostname from a router, but no service has one"
+        ),
+    ):
         read(make_file(labels=labels))
 
 

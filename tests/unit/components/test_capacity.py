@@ -37,4 +37,4 @@ def test_the_sizes_come_from_the_plan(tmp_path, monkeypatch):
 
     testing.deploy(declare, preview=True, answers=answers)
 
-    assert "Your quota 'Standard BASv2 Family' has 0 free" in " ".join(warnings)
+    assert "Your quota 'Standard BASv2 Family' has 0 vCPUs free" in " ".join(warnings)

@@ -206,7 +206,7 @@ def test_two_hosts_with_one_name_are_refused():
 
     assert (
         refusal
-        == "Cluster '': hosts must be a list without repetitions; got ['a', 'a']."
+        == "Cluster '': hosts must be a list without duplicates; got ['a', 'a']."
     )
 
 

@@ -179,7 +179,7 @@ def test_other_build_options_change_the_tag(context, changes, monkeypatch):
         ({"context": 5}, "context must be a string; got 5."),
         (
             {"repository": "Shop"},
-            "repository must be lower-case words joined by '/', '-', '_' or '.', "
+            "repository must be lowercase words joined by '/', '-', '_' or '.', "
             "such as 'shop/web'; got 'Shop'.",
         ),
         (

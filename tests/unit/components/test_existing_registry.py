@@ -43,8 +43,7 @@ def test_a_registry_without_an_account_and_docker_hub_are_refused(server):
 
     assert environments.refusal_of_settings("dev", config) == (
         "Pulumi.dev.yaml: azure-swarm:registryServer must be a registry other than "
-        "docker.io with an account in "
-        f"registryAccounts; got '{server}'."
+        f"docker.io with credentials in registryAccounts; got '{server}'."
     )
 
 

@@ -115,9 +115,9 @@ def test_one_note_names_all_managers_and_services(plan):
 
     assert planned.warnings == []
     assert planned.notes == [
-        "The load balancer also sends traffic to manager-0, manager-1, since no worker "
-        "can serve the ports in host mode of app_mail, app_proxy. That includes a share "
-        "of all ports in ingress mode."
+        "The load balancer also sends traffic to manager-0, manager-1, "
+        "because no worker can serve the host-mode ports of app_mail, app_proxy. "
+        "These hosts also receive a share of the traffic to all ingress-mode ports."
     ]
 
 
@@ -142,8 +142,8 @@ def test_without_workers_managers_get_traffic_without_a_note(plan):
         (
             make_service(on_host(80), replicas=3),
             "Clients cannot reach port 80 of app_a if it runs only on manager-0, "
-            "manager-1, manager-2, where the load balancer sends nothing; add the "
-            "constraint 'node.role == worker' or 'node.role == manager'.",
+            "manager-1, manager-2, where the load balancer sends no traffic. "
+            "Add the constraint 'node.role == worker' or 'node.role == manager'.",
         ),
         (
             make_service("132:132/sctp"),
@@ -152,9 +152,9 @@ def test_without_workers_managers_get_traffic_without_a_note(plan):
         ),
         (
             make_service(on_host(53, "udp"), "80:80", where="node.role == worker"),
-            "Some clients cannot reach UDP port 53 of app_a: Azure cannot probe UDP, so "
-            "it also sends to hosts without a task; use 'mode: ingress', or publish a "
-            "TCP port of the service in host mode, too.",
+            "Some clients cannot reach UDP port 53 of app_a. "
+            "Azure cannot probe UDP, so it also sends traffic to hosts without a task. "
+            "Use 'mode: ingress', or publish a TCP port of the service in host mode, too.",
         ),
     ],
 )
@@ -270,8 +270,9 @@ def test_a_tcp_port_on_another_address_is_open_with_a_warning(plan):
 
     assert planned.tcp_ports == [80, 5432]
     assert planned.warnings == [
-        "The whole internet reaches TCP port 5432 of app_db, despite the address in the "
-        "file. To close a port, list only the others in the setting publicPorts."
+        "The whole internet reaches TCP port 5432 of app_db, "
+        "despite the bind address in the compose file. "
+        "To close a port, list only the others in the setting publicPorts."
     ]
 
 

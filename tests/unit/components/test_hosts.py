@@ -359,7 +359,7 @@ def test_the_jump_host_has_no_docker():
         ),
         (
             {"size": "Standard_D2ps_v5"},
-            "size must be a size with x64 processors (no letter p), like the image; "
+            "size must be a size with the x64 architecture (no letter p), like the image; "
             "got 'Standard_D2ps_v5'.",
         ),
         (
@@ -392,8 +392,8 @@ def test_an_invalid_host_name_is_refused():
     sentence = samples.refusal_on_network(container_host.ContainerHost, "web_0", {})
 
     assert sentence == (
-        "ContainerHost 'web_0': name must be lower-case letters, digits and '-', a letter first, "
-        "at most 42 characters; got 'web_0'."
+        "ContainerHost 'web_0': name must be lowercase letters, digits and '-', "
+        "starting with a letter, at most 42 characters; got 'web_0'."
     )
 
 

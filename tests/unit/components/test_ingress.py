@@ -142,8 +142,8 @@ def test_an_invalid_name_is_refused():
     sentence = samples.refusal_on_network(ingress.Ingress, "E", {"ports": [80]})
 
     assert sentence == (
-        "Ingress 'E': name must be lower-case letters, digits and '-', "
-        "a letter first, at most 42 characters; got 'E'."
+        "Ingress 'E': name must be lowercase letters, digits and '-', "
+        "starting with a letter, at most 42 characters; got 'E'."
     )
 
 

@@ -169,7 +169,7 @@ def test_an_output_is_refused_if_the_program_needs_the_value():
 
     assert (
         str(refused.value)
-        == "It: size must be a string; got an output, which a preview does not know."
+        == "It: size must be a string; got an output, whose value is unknown during a preview."
     )
 
 

@@ -89,7 +89,7 @@ def test_an_expiry_date_that_has_passed_is_a_warning(caplog):
     assert _deploy(secret_expiry="2020-01-01").names(_SECRET) == ["vault-pass"]
 
     assert (
-        "the secrets expired on 2020-01-01. Renew them, then set a later day."
+        "the secrets expired on 2020-01-01. Renew them, then set a later date."
         in caplog.text
     )
 
@@ -108,7 +108,7 @@ def test_the_repr_of_a_secret_hides_its_value():
     [
         (
             {"secret_expiry": ""},
-            "secret_expiry must be a day such as '2027-11-30'; got ''.",
+            "secret_expiry must be a date such as '2027-11-30'; got ''.",
         ),
         (
             {"operator_networks": ["x"]},

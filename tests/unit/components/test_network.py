@@ -261,9 +261,8 @@ def test_an_invalid_name_is_refused():
     )
 
     assert sentence == (
-        "ClusterNetwork 'N': name must be lower-case letters, digits and '-', "
-        "a letter first, at most 37 characters; "
-        "got 'N'."
+        "ClusterNetwork 'N': name must be lowercase letters, digits and '-', "
+        "starting with a letter, at most 37 characters; got 'N'."
     )
 
 
@@ -413,8 +412,8 @@ def test_hosts_cannot_move_to_a_subnet_from_which_they_do_not_reach_the_present_
 
     present = repr(before.get("subnet_id", "").lower())
     expected = (
-        f"subnet_id must be {present}, where this stack is (another subnet needs a "
-        "stack of its own); got '"
+        f"subnet_id must be {present}, where this stack is deployed (a different subnet "
+        "requires a new stack); got '"
     )
     assert str(refused.value).startswith(f"ClusterNetwork 'net': {expected}")
 

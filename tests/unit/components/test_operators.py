@@ -67,7 +67,9 @@ def test_keys_are_taken_as_people_paste_them(pasted):
     ],
 )
 def test_anything_but_whole_public_keys_is_refused(pasted):
-    with pytest.raises(inputs.InputError, match=r"\['alice'\] must be a whole public"):
+    with pytest.raises(
+        inputs.InputError, match=r"\['alice'\] must be a complete public"
+    ):
         make_options({"alice": pasted})
 
 
@@ -83,12 +85,14 @@ def test_a_private_key_is_refused_and_not_shown():
 
 @pytest.mark.parametrize("name", ["", "a b", "../a", "-a", "a%u", "a\n"])
 def test_a_name_is_one_word(name):
-    with pytest.raises(inputs.InputError, match="operators must be a map by names"):
+    with pytest.raises(
+        inputs.InputError, match="operators must be a map whose keys are names"
+    ):
         make_options({name: KEY})
 
 
 def test_two_people_cannot_share_a_key():
-    with pytest.raises(inputs.InputError, match="must be another key than alice's"):
+    with pytest.raises(inputs.InputError, match="must be different from alice's key"):
         make_options({"alice": KEY, "bob": f"{KEY} bob"})
 
 

@@ -107,12 +107,12 @@ def test_a_description_names_inputs_as_programs_do_and_keeps_examples(schema):
         ),
         (
             {"subnetId": values.UNKNOWN},
-            "subnetId must be a string; got an output, which a preview does not know.",
+            "subnetId must be a string; got an output, whose value is unknown during a preview.",
         ),
         (
             {"tags": {"KEY": values.Secret("hush")}},
-            "tags must be a value that is no secret, since previews and the state "
-            "show it; got {'KEY': a secret}.",
+            "tags must be a value that is not a secret, "
+            "since previews and the state show it; got {'KEY': a secret}.",
         ),
         (
             {"registryAccounts": "me:hush"},

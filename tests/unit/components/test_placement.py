@@ -92,7 +92,7 @@ def test_the_processors_of_a_drained_node_do_not_count(tmp_path):
     ]
 
     assert _find_refusal(_read_models(case, tmp_path), nodes) == (
-        "The services reserve 3 processors, but 1 node can offer only 2 processors."
+        "The services reserve 3 vCPUs, but 1 node can offer only 2 vCPUs."
     )
 
 

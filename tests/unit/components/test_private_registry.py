@@ -158,7 +158,11 @@ def test_only_the_account_that_pushes_waits_for_the_firewall():
 @pytest.mark.parametrize(
     ("sku", "networks", "reason"),
     [
-        ("Standard", ["198.51.100.0/24"], "the tier Standard has no network rules"),
+        (
+            "Standard",
+            ["198.51.100.0/24"],
+            "the tier Standard has no firewall",
+        ),
         (
             "Premium",
             ["10.1.0.0/16"],
@@ -175,7 +179,8 @@ def test_the_preview_says_why_a_registry_stays_open(sku, networks, reason, monke
     )
 
     assert shown == [
-        f"Registry 'registry' answers on the internet, to accounts only: {reason}."
+        "Registry 'registry' requires credentials, but is reachable from any IP address: "
+        f"{reason}."
     ]
     assert "networkRuleSet" not in registry
 

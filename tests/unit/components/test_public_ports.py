@@ -126,12 +126,12 @@ def test_without_the_setting_each_new_port_has_a_warning(make_program, said):
         "PostgreSQL, to the whole internet. Anybody can try passwords there, and other "
         "services do not need the port. To keep it closed, set "
         """'publicPorts: [80, "40000-40002", "53/udp"]'.""",
-        "This update opens UDP port 53 of app_dns to the whole internet. If that is not "
-        """meant, set 'publicPorts: [80, "40000-40002"]'.""",
-        "This update opens TCP ports 40000, 40001, 40002 of app_dns to the whole "
-        """internet. If that is not meant, set 'publicPorts: [80, "53/udp"]'.""",
-        "This update opens TCP port 80 of app_web to the whole internet. If that is not "
-        """meant, set 'publicPorts: ["40000-40002", "53/udp"]'.""",
+        "This update opens UDP port 53 of app_dns to the whole internet. "
+        "If that is not intended, set 'publicPorts: [80, \"40000-40002\"]'.",
+        "This update opens TCP ports 40000, 40001, 40002 of app_dns to the whole internet. "
+        "If that is not intended, set 'publicPorts: [80, \"53/udp\"]'.",
+        "This update opens TCP port 80 of app_web to the whole internet. "
+        'If that is not intended, set \'publicPorts: ["40000-40002", "53/udp"]\'.',
     ]
 
 
@@ -218,7 +218,7 @@ def test_the_advice_for_a_held_port_names_no_new_database(
 
     testing.deploy(make_program())
 
-    (warning,) = [line for line in said if "does not reach UDP port 53" in line]
+    (warning,) = [line for line in said if "access to UDP port 53" in line]
     assert re.findall(r"'publicPorts: (.*?)'", warning) == [
         '[80, "40000-40002", "53/udp"]',
         '[80, "40000-40002"]',
@@ -241,9 +241,10 @@ def test_more_tcp_ports_than_azure_forwards_are_refused(make_program):
     fewer = testing.deploy(make_program(services, public_ports=["40000-40299"]))
 
     assert refusal == (
-        "At most 300 TCP ports may face the internet, since Azure's load balancer "
-        "forwards no more; got 301, 301 of them of app_ftp. Publish fewer, or name "
-        "fewer in the setting publicPorts."
+        "At most 300 TCP ports may face the internet, "
+        "which is the limit of Azure's load balancer. "
+        "The services publish 301, of which 301 belong to app_ftp. "
+        "Publish fewer, or list fewer in the setting publicPorts."
     )
     assert len(list_rules(fewer)) == 300
 

@@ -95,12 +95,12 @@ _CRONJOB = {"TaskTemplate": {"ContainerSpec": {"Image": "crazymax/swarm-cronjob"
     [
         (
             {"labels": _NIGHTLY},
-            "runs by its schedule unless swarm-cronjob runs",
+            "runs on its schedule unless swarm-cronjob runs",
             ("swarm:index:Service", {"spec": _CRONJOB}),
         ),
         (
             _JOB,
-            "runs by its schedule unless the managers have automation",
+            "runs on its schedule unless the managers have automation",
             ("swarm:index:HostSoftware", {"automation": True}),
         ),
         (

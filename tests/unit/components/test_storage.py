@@ -79,9 +79,9 @@ def test_a_cluster_that_runs_without_a_disk_is_told_how_to_get_one(program):
 
     assert not disk.follows(program.deploy(_DB))
     assert program.warnings == [
-        "ComposeStack 'app': service 'db' keeps volume 'app_data' on its host, in no "
-        "backup, since there is no disk for volumes; to change that, give exactly one "
-        'HostPlan the labels {"storage": "true"}.'
+        "ComposeStack 'app': service 'db' keeps volume 'app_data' on its host, "
+        "without backups, since there is no data disk. "
+        'To change that, give exactly one HostPlan the labels {"storage": "true"}.'
     ]
 
 
@@ -106,8 +106,8 @@ def test_volumes_without_a_name_tie_no_replicas_to_one_host(program):
     assert not disk.follows(program.deploy(_UNNAMED, deploy={"replicas": 2}))
     assert program.warnings == [
         "ComposeStack 'app': service 'db' begins each task with empty volume at "
-        "/var/lib/mysql, since it is an anonymous volume; "
-        "to change that, mount a named volume at that path (the current files are not copied)."
+        "/var/lib/mysql, since it is an anonymous volume. To change that, "
+        "mount a named volume at that path (the current files are not copied)."
     ]
 
 
@@ -149,7 +149,7 @@ def test_a_service_that_runs_with_start_first_keeps_its_volume_on_its_host(progr
 
     assert not disk.follows(spec)
     assert spec["UpdateConfig"]["Order"] == "stop-first"
-    assert program.warnings[0].endswith("to change that, write 'order: stop-first'.")
+    assert program.warnings[0].endswith("To change that, write 'order: stop-first'.")
 
 
 def test_a_database_that_only_one_other_host_suits_is_said_to_be_in_no_backup(program):
@@ -158,7 +158,7 @@ def test_a_database_that_only_one_other_host_suits_is_said_to_be_in_no_backup(pr
     program.deploy(_DB, deploy={"placement": placement}, hosts=_HOSTS)
 
     (warning,) = program.warnings
-    assert "keeps volume 'app_data' on its host, in no backup" in warning
+    assert "keeps volume 'app_data' on its host, without backups" in warning
 
 
 def test_replicas_are_told_how_to_share_all_their_volumes(program):
@@ -168,7 +168,7 @@ def test_replicas_are_told_how_to_share_all_their_volumes(program):
 
     (warning,) = program.warnings
     assert "separate files in volumes 'app_data', 'app_more' on each host" in warning
-    assert warning.endswith("by the constraint 'node.labels.storage == true'.")
+    assert warning.endswith("by adding the constraint 'node.labels.storage == true'.")
 
 
 def test_an_update_that_would_find_no_room_is_foreseen(program):
@@ -177,7 +177,7 @@ def test_an_update_that_would_find_no_room_is_foreseen(program):
     program.deploy({"image": "box"}, deploy=full, hosts=_HOSTS)
 
     (warning,) = program.warnings
-    assert "start-first update would wait forever for room" in warning
+    assert "start-first update would wait forever for capacity. Raise" in warning
 
 
 def test_the_storage_host_is_not_protected_once_there_is_a_disk(program):
@@ -197,8 +197,8 @@ def test_a_drain_of_the_storage_host_is_refused_in_the_words_of_the_settings(pro
         program.deploy(_DB, hosts=hosts)
 
     assert str(refused.value) == (
-        "Host 'manager-0' must not be drained while it has the volumes of app_db; "
-        "choose another storageHost, too."
+        "Host 'manager-0' cannot be drained while it stores the volumes of app_db. "
+        "Choose another storageHost in the same update."
     )
 
 
@@ -206,7 +206,7 @@ def test_a_disk_does_not_grow_past_what_azure_allows(program):
     program.has_disk(4_000)
 
     with pytest.raises(
-        inputs.ComponentError, match="at most 4095, since Azure grows no"
+        inputs.ComponentError, match="at most 4095, because Azure cannot grow an"
     ):
         program.deploy(_DB, storage_disk_gib=4_096)
 

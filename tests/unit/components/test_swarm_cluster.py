@@ -248,8 +248,7 @@ def test_with_an_existing_machine_every_node_leaves_the_swarm_in_order():
 def test_an_even_or_too_large_number_of_managers_is_refused(managers):
     assert samples.refusal_of(_program(managers, 0)) == (
         "SwarmCluster 'swarm': managers must be 1, 3, 5 or 7 hosts, "
-        "since an even number tolerates no more failures; "
-        f"got {managers}."
+        f"since an even number does not improve fault tolerance; got {managers}."
     )
 
 

@@ -111,6 +111,7 @@ def test_a_missing_image_is_refused_and_the_next_program_runs(create):
         testing.deploy(lambda: create("prod", images_from=source))
 
     assert str(refused.value) == (
-        "There must be an image of shop_web that test runs; it has shop_api."
+        "Cannot copy the image of shop_web, because test does not run it. "
+        "Available images: shop_api."
     )
     assert testing.deploy(lambda: create("prod")).names(_COPY) == []

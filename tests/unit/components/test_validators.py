@@ -70,9 +70,9 @@ def test_a_valid_value_passes(rule, value):
         (validators.one_of("Basic", "Premium"), "basic", "one of Basic, Premium"),
         (validators.manager_count, 2, "1, 3, 5 or 7"),
         (validators.registry_name, "a-b-c", "5 to 50 letters and digits"),
-        (validators.day, "2027-02-30", "a day such as '2027-11-30'"),
-        (validators.day, "20271130", "a day such as '2027-11-30'"),
-        (validators.distinct, ["1", "1"], "a list without repetitions"),
+        (validators.day, "2027-02-30", "a date such as '2027-11-30'"),
+        (validators.day, "20271130", "a date such as '2027-11-30'"),
+        (validators.distinct, ["1", "1"], "a list without duplicates"),
         (validators.published_port, 22, _PORT),
         (validators.published_port, 65536, _PORT),
         (validators.proxy_command, "gate", _PROXY),
@@ -116,7 +116,7 @@ def test_a_rule_returns_what_it_expects(rule, value, expected):
 def test_a_host_name_leaves_room_for_its_generation(name):
     assert (
         validators.host_name()(name)
-        == "lower-case letters, digits and '-', a letter first, at most 42 characters"
+        == "lowercase letters, digits and '-', starting with a letter, at most 42 characters"
     )
 
 

@@ -21,7 +21,7 @@ _SAVED = {
 _SPACE = "U+00A0 (no-break space)"
 _NO_WIDTH = "U+200B (zero width space)"
 _QUOTE = "U+201C (left double quotation mark)"
-_STAYS = "which stays in it; if it was pasted, type it again."
+_STAYS = "which is kept as part of the value. If it was pasted by mistake, type the value again."
 _LITERAL = "since docker stack deploy takes each line literally."
 _NAME = "the line must be NAME=value; got"
 _STACK = compose.Dialect.STACK
@@ -169,7 +169,7 @@ def test_a_message_names_the_character_in_an_env_file(tmp_path, line, message, d
     ("line", "message"),
     [
         ('B="2"', f"B keeps its quotes, {_LITERAL}"),
-        ("B=2  ", f"B keeps the blanks around it, {_LITERAL}"),
+        ("B=2  ", f"B keeps the whitespace around it, {_LITERAL}"),
         ("B=2 # two", f"B keeps the comment after it, {_LITERAL}"),
         ("export B=2", f"{_NAME} a space in the name."),
         ("B = 2", f"{_NAME} a space in the name."),

@@ -58,8 +58,8 @@ def test_a_file_without_an_active_service_has_a_warning(load):
     project = load({"c.yaml": "services: {a: {image: x, profiles: [one]}}"})
 
     assert str(project.notices[-1]).endswith(
-        "c.yaml:1: services has no active service; "
-        "set the variable COMPOSE_PROFILES to some of one."
+        "c.yaml:1: services has no active service. "
+        "Set the variable COMPOSE_PROFILES to one or more of one."
     )
 
 

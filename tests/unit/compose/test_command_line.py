@@ -153,9 +153,9 @@ def test_check_needs_no_key_for_the_encrypted_settings(files):
 
     assert (good.returncode, good.stdout) == (0, "")
     assert bad.stdout == (
-        "c.yaml:1: services.a.image must not use the variable TAG, which is a secret or an "
-        "output, since a preview must know and show this value; give the variable a plain "
-        "value.\n"
+        "c.yaml:1: services.a.image must not use the variable TAG, "
+        "which is a secret or an output, since a preview must know and show this value. "
+        "Give the variable a plain value.\n"
     )
 
 
@@ -198,7 +198,7 @@ def test_as_deployed_conflicts_with_options_that_the_program_lacks(files, other)
 
     assert done.returncode == 2
     assert (
-        f"--as-deployed: conflicts with {other[0]}, which the program does not have."
+        f"--as-deployed: conflicts with {other[0]}, which a deployment does not support."
         in done.stderr
     )
 
@@ -399,7 +399,7 @@ def test_every_command_has_help(files, command):
 def test_an_invalid_stack_name_is_refused(files, name):
     done = _run(files, "convert", "a.yaml", "--stack", name)
 
-    expected = "at most 31 lower-case letters, digits and -, with a letter first"
+    expected = "at most 31 lowercase letters, digits and -, starting with a letter"
     assert done.returncode == 2
     assert f"--stack: must be {expected}; got {name!r}." in done.stderr
 

@@ -126,7 +126,8 @@ def test_the_local_ports_of_a_service_share_one_notice(tmp_path):
 
     (notice,) = compose.convert(_load(tmp_path, text)).warnings
 
-    assert "86, 87 and 3 more closed to the internet" in notice.reason
+    assert "86, 87 and 3 more on every IP address" in notice.reason
+    assert "closed to the internet" in notice.reason
     assert notice.reason.endswith("'make forward SERVICE=a PORT=8080:90'")
 
 

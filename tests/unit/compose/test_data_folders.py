@@ -55,8 +55,8 @@ def test_a_missing_folder_is_an_ordinary_named_volume(tmp_path, volume):
     assert (spec.services, spec.volumes) == (named.services, named.volumes)
     assert disk.list_volumes(spec.services["a"]) == ["st_folder.data.rows"]
     assert [notice.reason for notice in spec.warnings] == [
-        "becomes the named volume st_folder.data.rows, "
-        "and nothing in the folder data/rows of this machine travels"
+        "becomes the named volume st_folder.data.rows. "
+        "Files in the local folder data/rows are not copied to it"
     ]
 
 
@@ -147,7 +147,7 @@ def test_the_name_with_a_hash_never_changes(tmp_path):
 
 @pytest.mark.parametrize("declared", ["folder.data: {}", "v: {name: st_folder.data}"])
 def test_the_name_of_a_declared_volume_is_refused(tmp_path, declared):
-    with pytest.raises(compose.KeyRefused, match="mount that volume instead"):
+    with pytest.raises(compose.KeyRefused, match="Mount that volume instead"):
         _convert(tmp_path, "./data:/x", f"volumes: {{{declared}}}")
 
 

@@ -19,21 +19,21 @@ def _list_warnings(folder, keys):
         (
             "volumes: ['/srv:data']",
             "volumes[0]",
-            "'data' is no absolute path in the container",
+            "'data' is not an absolute path in the container",
         ),
         ("volumes: ['/srv:/']", "volumes[0]", "it would hide all files of the image"),
         (
             "volumes: [{type: volume, target: /x, read_only: true}]",
             "volumes[0]",
-            "a volume without a name is empty, so it cannot be read-only",
+            "an anonymous volume is empty, so it cannot be read-only",
         ),
         ("ports: [{published: 80}]", "ports", "a port needs a target from 1 to 65535"),
         (
             "working_dir: app",
             "working_dir",
-            "'app' is no absolute path in the container",
+            "'app' is not an absolute path in the container",
         ),
-        ("isolation: hyperv", "isolation", "only Windows has it"),
+        ("isolation: hyperv", "isolation", "only Windows supports it"),
         (
             "healthcheck: {test: [curl, x]}",
             "healthcheck.test",
@@ -42,24 +42,24 @@ def _list_warnings(folder, keys):
         (
             "healthcheck: {test: curl -f http://a/}",
             "healthcheck.test",
-            "the name a leads only to tasks that are healthy; use localhost",
+            "the name a resolves only to tasks that are healthy; use localhost",
         ),
         (
             "healthcheck: {test: [CMD, pg_isready, -h, a]}",
             "healthcheck.test",
-            "the name a leads only to tasks that are healthy; use localhost",
+            "the name a resolves only to tasks that are healthy; use localhost",
         ),
         (
             "healthcheck: {test: 'wget w:80'}, networks: {default: {aliases: [w]}}",
             "healthcheck.test",
-            "the name w leads only to tasks that are healthy; use localhost",
+            "the name w resolves only to tasks that are healthy; use localhost",
         ),
-        ("extra_hosts: ['db:server']", "extra_hosts", "'server' is no IP address"),
+        ("extra_hosts: ['db:server']", "extra_hosts", "'server' is not an IP address"),
         ("cap_add: [NET_ADMN]", "cap_add", "Linux has no capability NET_ADMN"),
         (
             "sysctls: {vm.max_map_count: 262144}",
             "sysctls.vm.max_map_count",
-            "a container cannot have its own value; set it on the hosts",
+            "this sysctl cannot be set per container. Set it on the hosts",
         ),
         (
             "ulimits: {nofile: {soft: 2, hard: 1}}",

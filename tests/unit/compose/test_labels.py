@@ -68,7 +68,7 @@ def test_a_service_starts_with_its_replicas_or_the_lower_number(
     [
         (_ON, "", "labels must have swarm.cronjob.schedule beside"),
         (f"{_ON}, swarm.cronjob.schedule: 0 24 * * *", "", "an hour from 0 to 23"),
-        (f"{_ON}, swarm.cronjob.schedule: 0 0 30 2 *", "", "a day that exists"),
+        (f"{_ON}, swarm.cronjob.schedule: 0 0 30 2 *", "", "a date that exists"),
         (f"{_ON}, swarm.cronjob.schedule: TZ=US/Eastern @daily", "", "'US/Eastern'"),
         (f"{_ON}, swarm.cronjob.schedule: null", "", "expected five fields"),
         (_NIGHTLY, "mode: global", "deploy.mode must be replicated or replicated-job"),
@@ -87,7 +87,11 @@ def test_a_service_starts_with_its_replicas_or_the_lower_number(
         ),
         (f"{_RANGE}, azure-swarm.cpu-target: 50%", "", "needs deploy.resources.limits"),
         (f"{_RANGE}, azure-swarm.cpu-target: 0.5", _LIMIT, "from 1% to 99%"),
-        ("azure-swarm.replicas: 0-2, azure-swarm.cpu-target: 5%", _LIMIT, "from 1 or"),
+        (
+            "azure-swarm.replicas: 0-2, azure-swarm.cpu-target: 5%",
+            _LIMIT,
+            "that starts at 1 or",
+        ),
     ],
 )
 def test_check_refuses_with_one_sentence(tmp_path, capsys, labels, deploy, text):
@@ -109,10 +113,14 @@ def test_check_refuses_with_one_sentence(tmp_path, capsys, labels, deploy, text)
         ("swarm.cronjob.colour: red", "", "there is no such label"),
         ("swarm.cronjob.schedule: '@daily'", "", "the service starts at once"),
         (_NIGHTLY.replace("true", "sure"), "replicas: 0", "enable is not true"),
-        (f"{_NIGHTLY}, swarm.cronjob.skip-running: false", "", "no run starts while"),
+        (
+            f"{_NIGHTLY}, swarm.cronjob.skip-running: false",
+            "",
+            "a run never starts while",
+        ),
         (f"{_NIGHTLY}, swarm.cronjob.query-registry: true", "", "the last deployment"),
         (_NIGHTLY, "update_config: {delay: 1s}", "the service is a job"),
-        (_NIGHTLY, "restart_policy: {condition: on-failure}", "without end"),
+        (_NIGHTLY, "restart_policy: {condition: on-failure}", "forever"),
     ],
 )
 def test_what_does_not_work_as_it_seems_gets_a_warning(tmp_path, labels, deploy, text):

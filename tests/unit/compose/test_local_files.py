@@ -107,7 +107,8 @@ def test_the_empty_files_of_a_folder_stay_behind_with_a_warning(folder):
 
     assert sorted(_list_files(spec)) == ["/x/a.conf", "/x/more/run.sh"]
     assert [notice.reason for notice in spec.warnings] == [
-        "is mounted without .gitkeep, more/__init__.py: an empty file cannot travel"
+        "is mounted without .gitkeep, more/__init__.py: "
+        "an empty file cannot be deployed as a config"
     ]
 
 
@@ -187,7 +188,7 @@ def test_a_link_out_of_the_project_travels_with_a_warning(
     spec = _convert(folder / "conf", "./more:/x:ro", allow_outside=allow_outside)
 
     assert "/x/link" in _list_files(spec)
-    assert [notice.reason.partition(";")[0] for notice in spec.warnings] == warned
+    assert [notice.reason.partition(". ")[0] for notice in spec.warnings] == warned
 
 
 @pytest.mark.parametrize("target", ["more", "gone", "link"])
@@ -198,7 +199,7 @@ def test_a_link_to_no_file_stays_behind_with_a_warning(folder, target):
 
     assert sorted(_list_files(spec)) == ["/x/a.conf", "/x/more/run.sh"]
     assert [notice.reason for notice in spec.warnings] == [
-        "is mounted without link: a link travels only if it leads to a file"
+        "is mounted without link: a symbolic link is deployed only if it points to a file"
     ]
 
 
@@ -238,7 +239,9 @@ def test_a_folder_that_new_hosts_lack_has_one_warning(folder, volume):
     [notice] = _convert(folder, volume, rest).warnings
 
     assert notice.full_key == "services.a.volumes[0]"
-    assert notice.reason.startswith("starts no task on a host without /srv/wiki,")
+    assert notice.reason.startswith(
+        "prevents tasks from starting on a host without /srv/wiki,"
+    )
     assert "hostConfig" in notice.reason
 
 
@@ -282,13 +285,14 @@ def test_what_every_host_has_is_no_warning(folder, path):
         ),
         (
             "~/x:/x:ro",
-            "must be a named volume for data, or else a path beside this file, since ~ "
-            "is your home on this machine, from which nothing travels unless the setting "
-            "composeAllowOutside or the option --allow-outside is on; got '~/x'.",
+            "must be a named volume for data, or else a path beside this file, "
+            "since ~ is your home directory on this machine, from which no files are "
+            "deployed unless the setting composeAllowOutside or the option --allow-outside "
+            "is on; got '~/x'.",
         ),
         (
             "./empty:/x:ro",
-            "must have files of 1 to 1023999 bytes, since they travel as configs; "
+            "must have files of 1 to 1023999 bytes, since they are deployed as configs; "
             "FOLDER/empty has 0, so put a line into it, or use a named volume for data.",
         ),
         (

@@ -106,8 +106,8 @@ def test_a_name_in_use_is_a_warning_until_it_is_an_alias(convert, keys, db):
 
     assert [before.is_harmless, after.is_harmless] == [False, True]
     assert before.reason == (
-        "has no effect, so connections to a name that is in use fail; "
-        "add shop-db to the aliases under the networks of db"
+        "has no effect, so connections to a hostname that a service relies on will fail. "
+        "To fix that, add shop-db to the aliases under the networks of db"
     )
 
 

@@ -57,11 +57,11 @@ def test_a_seccomp_profile_travels_without_its_layout(tmp_path):
 @pytest.mark.parametrize(
     ("option", "reason"),
     [
-        ("apparmor=mine", "a profile that a swarm can choose"),
+        ("apparmor=mine", "a profile that a swarm supports"),
         ("seccomp=gone.json", "unconfined, or a readable file"),
         ("seccomp=compose.yaml", "unconfined, or a readable file"),
         ("seccomp=../p.json", "a path inside"),
-        ("systempaths=unconfined", "an option of a swarm"),
+        ("systempaths=unconfined", "an option that a swarm"),
         ("no-new-privileges: true", "a string; got a mapping"),
     ],
 )
@@ -81,7 +81,7 @@ def test_a_tmpfs_loses_only_the_options_that_a_swarm_lacks(tmp_path):
     mount = _get_container(spec)["Mounts"][1]
     assert mount == {"Type": "tmpfs", "Target": "/run", "ReadOnly": True}
     assert _list_warnings(spec) == [
-        "tmpfs[0] is mounted without the option uid=1, which a swarm lacks"
+        "tmpfs[0] is mounted without the option uid=1, which a swarm does not support"
     ]
 
 
@@ -91,8 +91,8 @@ def test_many_equal_warnings_are_one(tmp_path):
     spec = _convert(tmp_path, "volumes: &mounts ['/x:/x:z', '/y:/y:z']", other)
 
     assert _list_warnings(spec) == [
-        "volumes[0] is mounted without the option z, which a swarm lacks "
-        "(5 more like it in a, b, c)"
+        "volumes[0] is mounted without the option z, which a swarm does not support (5 "
+        "more like it in a, b, c)"
     ]
 
 
@@ -102,7 +102,10 @@ def test_many_equal_warnings_are_one(tmp_path):
         ("service:vpn", "the traffic of this service does not go through vpn"),
         ("container:vpn", "the traffic of this service does not go through vpn"),
         ("none", "to cut it off, list only a network with internal: true"),
-        ("host", "called host, and ports with mode: host for the load balancer"),
+        (
+            "host",
+            "called host, and publish ports with mode: host for the load balancer",
+        ),
     ],
 )
 def test_the_warning_of_a_network_mode_says_what_is_lost(tmp_path, mode, end):
@@ -130,7 +133,7 @@ def test_the_largest_limit_is_none(tmp_path, limit):
         ("gpus: foo", "gpus[0] must be a whole number; got 'foo'."),
         ("env_file: [{path: }]", "env_file[0].path must be a string; got nothing."),
         ("extends: {service: }", "extends.service must be a string; got nothing."),
-        ("tmpfs: [/a, /a/], volumes: [/b]", "tmpfs[1] must have a target of its own"),
+        ("tmpfs: [/a, /a/], volumes: [/b]", "tmpfs[1] must have a unique target"),
     ],
 )
 def test_a_value_without_a_meaning_is_refused(tmp_path, keys, refusal):

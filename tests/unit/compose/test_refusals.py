@@ -186,5 +186,5 @@ def test_a_count_beside_device_ids_has_no_effect(tmp_path):
 
     assert _find(tmp_path, text, strict=True) == [
         "0.yaml:1: services.a.gpus[0].count has no effect: "
-        "the number of device_ids counts, which is 1."
+        "the number of device_ids is used instead, which is 1."
     ]

@@ -61,12 +61,12 @@ def test_a_server_that_is_never_restarted_has_a_warning(tmp_path, keys, other):
 @pytest.mark.parametrize(
     ("keys", "key", "advice"),
     [
-        ("restart: on-failure, ports: [80]", "restart", "use always"),
-        ("restart: 'on-failure:3', healthcheck: {test: x}", "restart", "use always"),
+        ("restart: on-failure, ports: [80]", "restart", "Use always"),
+        ("restart: 'on-failure:3', healthcheck: {test: x}", "restart", "Use always"),
         (
             "deploy: {restart_policy: {condition: on-failure}}, ports: [80]",
             "deploy.restart_policy.condition",
-            "use any",
+            "Use any",
         ),
     ],
 )

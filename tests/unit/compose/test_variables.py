@@ -5,8 +5,8 @@ import pytest
 from azure_swarm import compose
 
 _LOSS = (
-    "loses what follows a $, which is read as a variable that is not set; "
-    "write $$, or put the value in single quotes."
+    "loses the text after a $, which is read as a variable that is not set. "
+    "Write $$, or put the value in single quotes."
 )
 
 

@@ -98,8 +98,8 @@ def test_an_ipv6_subnet_is_refused_for_an_engine_that_cannot_allocate_it(tmp_pat
         compose.convert(compose.load([file], "s", environment={}), 27)
 
     assert str(caught.value) == (
-        f"{file}:2: networks.n.ipam.config[1].subnet must be an IPv4 subnet, since a "
-        "swarm of Docker 27 starts no task in others; got 'fd00::/64'."
+        f"{file}:2: networks.n.ipam.config[1].subnet must be an IPv4 subnet, "
+        "since a swarm of Docker 27 cannot start tasks in an IPv6 subnet; got 'fd00::/64'."
     )
 
 

@@ -108,12 +108,13 @@ def test_a_network_that_keeps_a_rule_passes(rule, inputs):
         (
             network.no_udp_from_the_internet,
             _group(sourceAddressPrefix="Any", protocol="Udp"),
-            "Allow no UDP from the internet: security rule 'in' allows it from 'Any'.",
+            "Do not allow UDP from the internet: security rule 'in' allows it from 'Any'.",
         ),
         (
             network.no_udp_from_the_internet,
             _group(sourceAddressPrefix="azurecloud", protocol="UDP"),
-            "Allow no UDP from the internet: security rule 'in' allows it from 'azurecloud'.",
+            "Do not allow UDP from the internet: security rule 'in' allows it from "
+            "'azurecloud'.",
         ),
         (network.closed_by_default, {"securityRules": [_SSH_RULE]}, _NO_DENIAL),
         (network.closed_by_default, {}, _NO_DENIAL),
@@ -145,7 +146,8 @@ def test_a_network_that_keeps_a_rule_passes(rule, inputs):
         (
             network.standard_addresses,
             {"sku": {"name": "Basic"}, "publicIPAllocationMethod": "Static"},
-            "Make the address Standard and Static: Azure retired the others in September 2025.",
+            "Make the public IP address Standard and Static: "
+            "Azure retired the others in September 2025.",
         ),
         (
             network.standard_load_balancers,
@@ -281,7 +283,8 @@ def test_a_second_public_interface_is_reported():
     ]
 
     assert list(network.one_way_in.find(resources)) == [
-        "Keep one public address, the jump host's; the interfaces with one are jump-nic, web-nic."
+        "Only the jump host may have a public IP address. "
+        "These interfaces have one: jump-nic, web-nic."
     ]
 
 

@@ -258,7 +258,7 @@ def test_a_service_that_is_cancelled_stays_in_the_state():
     assert {created.resource_id, updated.resource_id} == {
         *provider.swarm.objects.stored["services"]
     }
-    assert str(created) == "Service 'api' was interrupted before it was complete."
+    assert str(created) == "Service 'api' was interrupted before it converged."
 
 
 @pytest.mark.parametrize("at", [2, 3])
@@ -270,7 +270,7 @@ def test_a_host_that_is_cancelled_after_it_joined_stays_in_the_state(at):
 
     with pytest.raises(
         kit.InitializationFailed,
-        match="Node 'manager-1' was interrupted while it changed",
+        match="Node 'manager-1' was interrupted while it was being changed",
     ) as kept:
         provider.join("manager-1")
 

@@ -334,7 +334,7 @@ def test_an_unreachable_swarm_is_one_sentence(lost):
 
     said = caught.value.details()
     assert said.startswith(
-        "No manager of the swarm answers (manager-0.invalid: cannot be reached): Host '"
+        "No manager of the swarm responds (manager-0.invalid: cannot be reached): Host '"
     )
     assert "cannot be reached over SSH: " in said
 
@@ -350,10 +350,10 @@ def test_a_service_whose_swarm_does_not_answer_is_not_taken_for_deleted(lost):
 
     assert "grpc-status-details-bin" in dict(unhealthy.value.trailing_metadata())
     assert unhealthy.value.details().endswith(
-        ". If it is gone for good, refresh with AZURE_SWARM_FORCE=1."
+        ". If it is permanently lost, refresh with AZURE_SWARM_FORCE=1."
     )
     assert refused.value.details().startswith(
-        "No manager of the swarm answers (manager-0.invalid: cannot be reached)"
+        "No manager of the swarm responds (manager-0.invalid: cannot be reached)"
     )
 
 

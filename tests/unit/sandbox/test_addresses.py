@@ -93,7 +93,8 @@ def test_hosts_have_addresses_in_the_actual_range_of_their_subnet(tmp_path):
     interface = azure.create("NetworkInterface", INTERFACE)
 
     assert lines == [
-        "This machine uses 10.80.1.0/29 already, so the subnet has 172.16.2.8/29 here."
+        "This machine already uses 10.80.1.0/29, so the sandbox gives the subnet "
+        "172.16.2.8/29 instead."
     ]
     assert interface.outputs["ipConfigurations"][0]["privateIPAddress"] == "172.16.2.12"
 
@@ -107,9 +108,9 @@ def test_a_subnet_with_interfaces_keeps_its_range_when_its_network_is_lost(
         Azure(tmp_path, CrowdedDriver("172.16.0.16/29")).create("Subnet", SUBNET)
 
     assert str(caught.value) == (
-        "Subnet 'hosts' finds no free range on this machine in place of 10.80.1.0/29: "
-        "remove networks that you do not "
-        "need ('docker network ls'), or choose another addressSpace."
+        "Subnet 'hosts' cannot use 10.80.1.0/29, and this machine has no other free IP "
+        "range. Remove networks that you do not need ('docker network ls'), "
+        "or choose another addressSpace."
     )
 
 

@@ -117,7 +117,7 @@ def test_an_uncovered_value_is_refused_with_the_covered_one(azure):
     checked = azure.types["Subnet"].check({**SUBNET, "defaultOutboundAccess": True}, {})
 
     assert [failure.reason for failure in checked.failures] == [
-        "the sandbox covers defaultOutboundAccess: False only; got True"
+        "the sandbox supports defaultOutboundAccess: False only; got True"
     ]
 
 

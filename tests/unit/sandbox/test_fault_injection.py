@@ -20,7 +20,7 @@ from tests.unit.sandbox.test_attachments import _DISK, _NEW, _OLD
 records = test_attachments.records
 
 _REGISTRY = f"{azure.ARM_GROUP}/providers/Microsoft.ContainerRegistry/registries/images"
-_REASON = "SANDBOX_FAIL names this request"
+_REASON = "SANDBOX_FAIL matches this request"
 # By method, and the last word in the path that is no name.
 _REQUESTS = [
     *("GET disks", "PUT disks", "DELETE disks"),

@@ -74,9 +74,8 @@ def test_security_groups_on_both_interface_and_subnet_are_not_covered(network):
         network.create("NetworkInterface", {**INTERFACE, **GUARDED})
 
     assert str(caught.value) == (
-        "The sandbox covers a security group on an interface or on its subnet, "
-        "not on both; 'nic' has one, and so has "
-        "'hosts'."
+        "The sandbox supports a security group on an interface or on its subnet, "
+        "not on both; 'nic' has one, and so has 'hosts'."
     )
 
 

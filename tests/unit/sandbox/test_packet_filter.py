@@ -121,7 +121,8 @@ def test_hosts_reach_a_registry_through_the_gateway():
     [
         (
             make_rule(direction="Outbound"),
-            "Security rule 'a-rule': the sandbox covers direction Inbound only; got 'Outbound'.",
+            "Security rule 'a-rule': the sandbox supports direction Inbound only; "
+            "got 'Outbound'.",
         ),
         (
             make_rule(protocol="Sctp"),
@@ -131,13 +132,13 @@ def test_hosts_reach_a_registry_through_the_gateway():
         (
             make_rule(sourceAddressPrefix="Storage"),
             "Security rule 'a-rule': the source must be *, "
-            "an IPv4 network or a covered tag (AzureLoadBalancer, "
-            "VirtualNetwork, Internet); got 'Storage'.",
+            "an IPv4 network or a supported tag (AzureLoadBalancer, VirtualNetwork, "
+            "Internet); got 'Storage'.",
         ),
         (
             make_rule(destinationAddressPrefix="10.0.0.4"),
-            "Security rule 'a-rule': the sandbox covers any destination address and "
-            "any source port only.",
+            "Security rule 'a-rule': the sandbox does not support restricting the "
+            "destination address or the source port.",
         ),
     ],
 )

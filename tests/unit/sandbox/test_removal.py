@@ -22,9 +22,7 @@ class Removing(local_engine.LocalEngine):
 
 
 def test_a_container_without_a_log_has_ended_all_the_same():
-    with pytest.raises(
-        local_engine.ContainerEnded, match="Container 'vm' does not keep running"
-    ):
+    with pytest.raises(local_engine.ContainerEnded, match="Container 'vm' has exited"):
         asyncio.run(Removing("").execute("vm", "true"))
 
 

@@ -116,7 +116,7 @@ def test_the_report_has_ports_prices_and_what_is_missing(first_run):
     assert report.stacks["prod"]["vcpus"] == {"Basv2": 2, "Dasv5": 6}
     assert report.small_prod["month"] < report.stacks["prod"]["month"] / 3
     (warning,) = report.warnings
-    assert warning.startswith("Stack prod is protected, but Azure tells nobody")
+    assert warning.startswith("Stack prod is protected, but nobody is alerted")
     (missing,) = report.missing
     assert "config set --secret --path secrets.db_password" in missing
 

@@ -25,7 +25,7 @@ the scheme is part of the address:
 
 a service behind TLS needs a certificate:
   labels: {services.shop.loadbalancer.server.scheme: https}
-  notices: [server.scheme fails unless a public authority]
+  notices: [server.scheme fails unless the service has a certificate from a public CA]
 
 resolvers and domains are removed:
   labels:
@@ -69,7 +69,7 @@ a rule without a name is on both ports:
   labels: {routers.shop.rule: PathPrefix(`/api`)}
   http: {routers.azure-swarm-plain-shop.entryPoints: [web], routers.shop.tls: {}}
   sites: {}
-  notices: [rule gets certificates only for names that Host has in full]
+  notices: [rule gets certificates only for complete hostnames in a Host matcher]
 
 a redirect to HTTPS is no site:
   labels:
@@ -229,12 +229,12 @@ a wildcard gets no certificate:
   labels: {routers.shop.rule: "Host(`*.acme.com`)", routers.shop.tls: true}
   routes: {names: []}
   sites: {}
-  notices: [gets certificates only for names that Host has in full]
+  notices: [gets certificates only for complete hostnames in a Host matcher]
 
 private names share one notice, and addresses get no certificate:
   labels: {routers.shop.rule: "Host(`192.0.2.1`, `a.local`, `example.org`, `import`, `acme.com`)"}
   routes: {names: [a.local, acme.com, example.org]}
-  notices: ["has 192.0.2.1 and 3 more, which no public authority certifies"]
+  notices: ["has 192.0.2.1 and 3 more, for which no public CA issues certificates"]
 
 health checks are removed:
   labels:
@@ -259,7 +259,7 @@ labels for Caddy and for certificates are not read:
 
 a service without a router has no site:
   labels: {<<: *none, traefik.enable: true}
-  notices: [services.web gets no site]
+  notices: [services.web is not served as a site]
 
 a router without a rule is left out:
   labels: {routers.shpo.entrypoints: websecure}
@@ -312,7 +312,7 @@ a network that only the proxy joined stays with its application:
   file: {networks: {public: {name: public}}}
   blog: {services: {web: {image: blog, networks: [public]}}, networks: {public: {external: true}}}
   routes: {networks: []}
-  notices: [&left-out "services.traefik is left out"]
+  notices: [&left-out "services.traefik is not deployed"]
 
 the redirect of a proxy stays, and its dashboard goes:
   marked: true
@@ -373,12 +373,12 @@ the redirect of an entry point hides a router on port 80:
   labels: {routers.shop.entrypoints: web}
   proxy: {command: [--entrypoints.web.http.redirections.entrypoint.to=websecure]}
   sites: {}
-  notices: [*left-out, "rule has no effect: port 80 leads to HTTPS"]
+  notices: [*left-out, "rule has no effect: port 80 redirects to HTTPS"]
 
 a proxy that exposes nothing by default keeps a service private:
   proxy: {command: [--providers.swarm.exposedByDefault=false]}
   sites: {}
-  notices: [*left-out, gets no site without the label traefik.enable=true]
+  notices: [*left-out, is not served as a site without the label traefik.enable=true]
 
 a marked proxy is left out without a notice:
   services:
@@ -393,7 +393,7 @@ a marked Traefik still says what is private:
       command: [--providers.swarm.exposedByDefault=false]
       deploy: {labels: {azure-swarm.proxy: "true"}}
   sites: {}
-  notices: [services.edge is left out, gets no site without the label]
+  notices: [services.edge is not deployed, is not served as a site without the label]
 
 a static file takes the place of the flags:
   labels:
@@ -415,7 +415,7 @@ a static file takes the place of the flags:
     routers.shop.middlewares: [office, azure-swarm-retry]
     routers.azure-swarm-plain-shop.middlewares: [azure-swarm-redirect, azure-swarm-retry]
   sites: {"https://shop.acme.com": shop_web}
-  notices: [&all-read "services.traefik is left out, since the setting sites runs the proxy.", db gets no site, "sets 'providers.swarm.defaultrule', which sites do not follow."]
+  notices: [&all-read "services.traefik is not deployed, because the setting sites runs a built-in proxy instead.", db is not served as a site, "sets 'providers.swarm.defaultrule', which sites ignore."]
 
 files may be TOML, and in a mounted folder:
   proxy: {volumes: ["./edge:/etc/traefik:ro"]}
@@ -464,12 +464,12 @@ a file has names of its own, and only its used middlewares count:
 the routers of files share one notice:
   dynamic: {http: {routers: {a: {rule: Host(`a.com`)}, b: {rule: Host(`b.com`)}}}}
   sites: {"https://shop.acme.com": shop_web}
-  notices: [*all-read, "dynamic.yml:4: http.routers.a.rule has no effect: no router of a file"]
+  notices: [*all-read, "dynamic.yml:4: http.routers.a.rule has no effect: routers that are defined in a file"]
 
 a static file on the hosts is not read:
   marked: true
   proxy: {command: [--providers.swarm], volumes: [/srv/traefik:/etc/traefik]}
-  notices: [&no-static "any protection in its static file is gone"]
+  notices: [&no-static "Any access control in its static configuration file no longer applies"]
 
 a static file in an image is not read:
   marked: true
@@ -501,7 +501,7 @@ a static file that the swarm fills in is not read:
 a folder of the provider on the hosts is not read:
   marked: true
   proxy: {command: [--providers.file.directory=/rules], volumes: [/srv/rules:/rules]}
-  notices: [any protection in /rules is gone]
+  notices: [Any access control in /rules no longer applies]
 
 a file with a template is not read, unlike those beside it:
   marked: true
@@ -512,7 +512,7 @@ a file with a template is not read, unlike those beside it:
   files:
     rules/a.yml: 'http: {{ env "ALL" }}'
     rules/b.yml: "http: {middlewares: {zip: {compress: null}}}"
-  notices: ["any protection in /rules/a.yml, /rules/more is gone"]
+  notices: ["Any access control in /rules/a.yml, /rules/more no longer applies"]
 
 options of TLS that only choose ciphers are ignored:
   labels: {routers.shop.tls.options: modern@file}
@@ -522,7 +522,7 @@ options of TLS that only choose ciphers are ignored:
         modern: {minVersion: VersionTLS12, cipherSuites: [TLS_AES_128_GCM_SHA256], sniStrict: true}
         unused: {clientAuth: {caFiles: [/ca.pem]}}
   http: {routers.shop.tls: {}}
-  notices: [*all-read, "modern.cipherSuites[0] has no effect: sites take TLS 1.2 and 1.3"]
+  notices: [*all-read, "modern.cipherSuites[0] has no effect: sites accept TLS 1.2 and 1.3"]
 
 constraints keep other services private:
   labels: {traefik.zone: public}
@@ -539,7 +539,7 @@ constraints keep other services private:
       labels: {traefik.zone: public, tier: db, traefik.http.routers.db.rule: Host(`db.acme.com`)}
   blog: {services: {web: {image: a, ports: ["81:80"], labels: {traefik.http.routers.b.rule: Host(`b.com`)}}}}
   sites: {"https://shop.acme.com": shop_web, "https://b.com": blog_web}
-  notices: [*all-read, "admin gets no site, since the constraints", "db gets no site, since the constraints"]
+  notices: [*all-read, "admin is not served as a site, because the constraints", "db is not served as a site, because the constraints"]
 
 a dashboard and its redirect go, whatever they have:
   marked: true
@@ -574,7 +574,7 @@ our redirect takes the place of a missing middleware on port 80:
   http:
     routers.plain.middlewares: [azure-swarm-redirect, azure-swarm-retry]
     routers.plain.service: noop@internal
-  notices: ["plain.middlewares has no effect: nothing defines 'https-redirect'"]
+  notices: ["plain.middlewares has no effect: 'https-redirect' is not defined"]
 
 services with the same labels share the requests:
   services:
@@ -603,7 +603,7 @@ a Traefik under another name is known by its dashboard:
         traefik.http.routers.board.rule: Host(`board.acme.com`)
         traefik.http.routers.board.service: api@internal
   sites: {"https://shop.acme.com": shop_web}
-  notices: [any protection in its static file is gone, sites have no dashboard]
+  notices: [Any access control in its static configuration file no longer applies, sites do not serve Traefik's dashboard]
 
 a router without a rule may have redirects, which protect nothing:
   labels: {routers.shpo.middlewares: up, middlewares.up.redirectscheme.scheme: https}
@@ -631,7 +631,7 @@ a guarded router of a file for another name loses nothing:
     http:
       routers: {nas: {rule: Host(`nas.shop.acme.com`), middlewares: [auth]}}
       middlewares: {auth: {basicAuth: {users: ["me:hash"]}}}
-  notices: [*all-read, no router of a file is served]
+  notices: [*all-read, routers that are defined in a file are not served]
 
 options that sites do not follow are named with their settings:
   proxy:
@@ -644,6 +644,6 @@ options that sites do not follow are named with their settings:
       - --entrypoints.web.proxyProtocol.insecure
   notices:
     - *all-read
-    - readtimeout', which sites do not follow; set sitesTimeoutSeconds to 600.
-    - trustedips', which sites do not follow; add 198.51.100.0/24, 192.0.2.1/32 to trustedProxies.
-    - command sets 'entrypoints.web.proxyprotocol.insecure', which sites do not follow.
+    - readtimeout', which sites ignore; set sitesTimeoutSeconds to 600.
+    - trustedips', which sites ignore; add 198.51.100.0/24, 192.0.2.1/32 to trustedProxies.
+    - command sets 'entrypoints.web.proxyprotocol.insecure', which sites ignore.

@@ -62,7 +62,7 @@ an option of an entry point that refuses requests:
 a static file on the hosts:
   proxy: {command: [--providers.swarm], volumes: [/srv/traefik:/etc/traefik]}
   loss: >-
-    without any protection in its static file, which a preview cannot read; if there is none, give
+    without any access control that is defined in its static configuration file, which a preview cannot read. If there is none, give
     this Traefik the label azure-swarm.proxy: "true" under deploy
 
 an allow list for the address before the last:

@@ -2,7 +2,7 @@
 
 another service on port 443:
   services: {nginx: {image: traefik/whoami, ports: ["443:80"]}}
-  error: services.nginx.ports must not publish port 443, which the setting sites takes; remove ports
+  error: services.nginx.ports must not publish port 443, which the built-in proxy of the setting sites uses; replace ports
 a misspelt option:
   labels: {services.shop.loadbalancer.server.prot: 80}
   error: prot is not an option of Traefik's services; did you mean loadBalancer.server.port?
@@ -47,19 +47,19 @@ a character that Traefik cannot read:
   error: realm must have only printable characters below U+10000.
 a file in the proxy:
   labels: {middlewares.a.basicauth.usersfile: /users}
-  error: "usersfile is refused: the proxies have none of your files."
+  error: "usersfile is refused: the built-in proxies cannot read your files."
 a plugin:
   labels: {middlewares.a.plugin.gate.key: hush}
-  error: "is refused: the proxies have no plugins."
+  error: "is refused: the built-in proxies do not support plugins."
 options of TLS:
   labels: {routers.shop.tls.options: mutual@file}
-  error: tls.options must not name the options of TLS 'mutual@file'
+  error: tls.options must not name the TLS options 'mutual@file'
 a transport:
   labels: {services.shop.loadbalancer.serverstransport: insecure@file}
   error: "serverstransport is refused: the proxies have only the default transport."
 a TCP router:
   labels: {traefik.tcp.routers.db.rule: HostSNI(`*`)}
-  error: "db.rule is refused: sites are HTTP"
+  error: "db.rule is refused: sites support only HTTP"
 labels of Traefik 1 alone:
   services: {old: {image: old, labels: {traefik.admin.frontend.rule: "Host:a.com"}}}
   error: frontend.rule is a label of Traefik 1
@@ -81,13 +81,13 @@ an unknown matcher:
   error: must use the matchers Host, HostRegexp
 single quotes:
   labels: {routers.shop.rule: "Host('a.com')"}
-  error: it lacks a matcher with values in backticks at character 1.
+  error: it is missing a matcher with values in backticks at character 1.
 a missing operator:
   labels: {routers.shop.rule: "Host(`a.com`) Header(`Key`, `hush`)"}
-  error: it lacks && or || at character 15.
+  error: it is missing && or || at character 15.
 an open parenthesis:
   labels: {routers.shop.rule: (Host(`a.com`)}
-  error: it lacks a closing parenthesis at its end.
+  error: it is missing a closing parenthesis at its end.
 an unknown escape:
   labels: {routers.shop.rule: 'HostRegexp("a\.com")'}
   error: it has an unknown escape.
@@ -125,7 +125,7 @@ a missing middleware on an entry point:
   error: traefik.command must name middlewares that Traefik finds in a file
 options of TLS on an entry point:
   proxy: {command: [--entrypoints.websecure.http.tls.options=mutual@file]}
-  error: traefik.command must not name the options of TLS 'mutual@file'
+  error: traefik.command must not name the TLS options 'mutual@file'
 middlewares of a router without a rule:
   labels: {routers.shpo.middlewares: auth}
   error: middlewares must come with traefik.http.routers.shpo.rule.
@@ -156,7 +156,7 @@ an address that is no URL:
 error pages of the proxy:
   labels: {routers.shop.middlewares: a, middlewares.a.errors.service: own}
   proxy: {labels: {services.own.loadbalancer.server.port: 8080}}
-  error: must not lead to traefik, which is left out.
+  error: must not route to traefik, which is not deployed.
 
 a missing service:
   labels: {routers.shop.service: shpo}
@@ -174,24 +174,24 @@ several ports:
 a service on the network of the host:
   web: {networks: [outside]}
   file: {networks: {outside: {external: true, name: host}}}
-  error: must not lead to web, which is on the host's network.
+  error: must not route to web, which is on the host's network.
 
 two routers with one rule:
   services: {zoo: {image: a, expose: [1], labels: {traefik.http.routers.b.rule: Host(`SHOP.acme.com`)}}}
   error: traefik.http.routers.shop.rule of shop_web is the same.
 a router with two meanings:
   blog: {services: {web: {image: a, expose: [1], labels: {traefik.http.routers.shop.rule: Host(`a.com`)}}}}
-  error: must have a name of its own; blog_web gives 'shop' another meaning.
+  error: must have a unique name, but blog_web defines 'shop' differently.
 a service with two meanings:
   blog: {services: {web: {image: a, labels: {traefik.http.services.shop.loadbalancer.server.port: 8080}}}}
-  error: must have a name of its own; blog_web gives 'shop' another meaning.
+  error: must have a unique name, but blog_web defines 'shop' differently.
 a middleware with two meanings:
   labels: {routers.shop.middlewares: a, middlewares.a.basicauth.users: "me:hush"}
   blog: {services: {web: {image: a, labels: {traefik.http.middlewares.a.basicauth.users: "you:hush"}}}}
-  error: must have a name of its own; blog_web gives 'a' another meaning.
+  error: must have a unique name, but blog_web defines 'a' differently.
 a service with two ports in one application:
   services: {zoo: {image: a, labels: {traefik.http.services.shop.loadbalancer.server.port: 1}}}
-  error: must have a name of its own; shop_web gives 'shop' another meaning.
+  error: must have a unique name, but shop_web defines 'shop' differently.
 
 a port of sites with a router that is turned off:
   labels: {traefik.enable: false}
@@ -233,7 +233,7 @@ a file outside the project:
 certificates of clients:
   labels: {routers.shop.tls.options: mutual@file}
   dynamic: {tls: {options: {mutual: {clientAuth: {caFiles: [/ca.pem]}}}}}
-  error: "mutual.clientAuth.caFiles[0] is refused: sites take TLS 1.2 and 1.3 from any client"
+  error: "mutual.clientAuth.caFiles[0] is refused: sites accept TLS 1.2 and 1.3 from any client"
 certificates of clients by default:
   dynamic: {tls: {options: {default: {clientAuth: {clientAuthType: RequireAnyClientCert}}}}}
   error: default.clientAuth.clientAuthType is refused

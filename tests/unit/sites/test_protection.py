@@ -62,7 +62,7 @@ def test_the_settings_end_the_notices_and_the_refusal(tmp_path):
     said = say(case, tmp_path, timeout_seconds=90, trusted_proxies=["192.0.2.1/32"])
 
     [notice] = said.splitlines()
-    assert "is left out" in notice
+    assert "is not deployed" in notice
 
 
 @pytest.mark.parametrize(
@@ -107,7 +107,7 @@ def test_a_secret_that_would_turn_off_a_middleware_is_refused(option, value, tmp
     variables = secret_values.make_environment(SECRET)
     routes = sites.make_routes(cases.load(with_middleware(option), tmp_path, variables))
 
-    with pytest.raises(compose.KeyRefused, match="correct the variable KEY") as refused:
+    with pytest.raises(compose.KeyRefused, match="Correct the variable KEY") as refused:
         routes.fill({"KEY": value})
 
     assert "hush" not in str(refused.value)
@@ -167,8 +167,11 @@ def test_a_secret_in_the_own_traefik_cannot_be_read(case, unread, tmp_path):
     new = say(case, tmp_path, SECRET)
     marked = say(case | {"marked": True}, tmp_path, SECRET)
 
-    assert f"without any protection in {unread}, which a preview cannot read" in new
-    assert f"any protection in {unread} is gone" in marked
+    assert (
+        f"without any access control that is defined in {unread}, which a preview cannot read"
+        in new
+    )
+    assert f"Any access control in {unread} no longer applies" in marked
     assert "__variable" not in new + marked
 
 
@@ -183,7 +186,10 @@ def test_a_given_secret_takes_the_place_of_a_readable_file(tmp_path):
     }
     [project] = cases.load(case, tmp_path, secrets={"a": "hush"})
 
-    with pytest.raises(compose.KeyRefused, match="any protection in /run/secrets/a,"):
+    with pytest.raises(
+        compose.KeyRefused,
+        match="any access control that is defined in /run/secrets/a,",
+    ):
         sites.make_routes([project])
 
 

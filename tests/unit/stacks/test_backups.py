@@ -76,7 +76,10 @@ def test_what_azure_cannot_do_is_refused(key, value, expected):
     ("changes", "warning"),
     [
         ({"defaultsVersion": 1}, "notify has no effect without backups or monitoring."),
-        ({"monitoring": True}, "The address in notify gets no alerts of monitoring"),
+        (
+            {"monitoring": True},
+            "The e-mail address in notify does not receive alerts from monitoring",
+        ),
     ],
 )
 def test_an_address_that_gets_nothing_is_named(changes, warning):

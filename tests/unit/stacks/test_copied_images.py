@@ -92,7 +92,7 @@ def test_images_that_ran_in_no_successful_up_are_refused():
 
     # Any service may be the first.
     assert re.fullmatch(
-        r"There must be an image of shop_\w+ that stack test runs; it has none\.",
+        r"Cannot copy the image of shop_\w+, because stack test does not run it. Available images: none\.",
         str(refused.value),
     )
 

@@ -14,7 +14,7 @@ _URLS = ["https://notes.example.org/health", "http://notes.example.org:8080"]
 _RULE = "azure-native:monitor:MetricAlert"
 _STOPS = "azure-native:monitor:ActivityLogAlert"
 _TEST = "azure-native:applicationinsights:WebTest"
-_UNTOLD = "is protected, but Azure tells nobody of an outage."
+_UNTOLD = "is protected, but nobody is alerted about an outage."
 
 
 @pytest.fixture(scope="module")
@@ -133,7 +133,7 @@ def test_urls_are_tested_with_the_old_defaults_too():
             "a public URL without cred",
         ),
         ({"availabilityUrls": ["http://web:80/"]}, "a public URL without cred"),
-        ({"availabilityUrls": _URLS * 2}, "a list without repetitions"),
+        ({"availabilityUrls": _URLS * 2}, "a list without duplicates"),
         ({"availabilityUrls": _URLS, "notify": ""}, "empty until notify is set"),
     ],
 )

@@ -11,10 +11,10 @@ from tests.unit.stacks import environments
 _SIZE = "an Azure size such as 'Standard_B2als_v2'"
 _NETWORK = "an IPv4 network such as '10.80.0.0/16'"
 _FILE = (
-    "name=compose file, such as 'shop=../compose.yaml', "
-    "the name of lower-case letters, digits and '-'"
+    "name=compose file, such as 'shop=../compose.yaml', with a name of lowercase letters, "
+    "digits and '-'"
 )
-_X64 = "a size with x64 processors (no letter p), like the image"
+_X64 = "a size with the x64 architecture (no letter p), like the image"
 _SUBNET_ID = (
     "/subscriptions/aaaaaaaa-0000-0000-0000-000000000000/resourceGroups/shared/providers/Microsoft.Network/"
     "virtualNetworks/corp/subnets/swarm"
@@ -159,7 +159,7 @@ def test_every_setting_has_a_type_a_description_and_a_default(key):
         (
             "zones",
             ["1", "1"],
-            "zones must be a list without repetitions; got ('1', '1').",
+            "zones must be a list without duplicates; got ('1', '1').",
         ),
         ("drainedHosts", "worker-1", "drainedHosts must be a list; got 'worker-1'."),
         (
@@ -208,7 +208,7 @@ def test_every_setting_has_a_type_a_description_and_a_default(key):
         (
             "registryAccounts",
             {"registry.example.org": "pass-word"},
-            "registryAccounts['registry.example.org'] must be an account such as "
+            "registryAccounts['registry.example.org'] must be credentials such as "
             "'user:password'; got a hidden value.",
         ),
         (
@@ -293,12 +293,12 @@ def test_every_setting_has_a_type_a_description_and_a_default(key):
             "keyVaultName",
             "a--b",
             "keyVaultName must be 3 to 24 letters, digits and single '-', "
-            "a letter first, no '-' last; got 'a--b'.",
+            "starting with a letter and not ending with '-'; got 'a--b'.",
         ),
         (
             "secretExpiry",
             "2027-02-30",
-            "secretExpiry must be a day such as '2027-11-30'; got '2027-02-30'.",
+            "secretExpiry must be a date such as '2027-11-30'; got '2027-02-30'.",
         ),
         ("access", "vpn", "access must be one of jump, bastion, private; got 'vpn'."),
         (
@@ -409,8 +409,7 @@ def test_the_applications_have_no_default():
                 "applications": ["monitoring=examples/shop/compose.yaml"],
             },
             "applications must be without the name monitoring, "
-            "which the setting of this name uses; "
-            "got ['monitoring'].",
+            "which a built-in application uses; got ['monitoring'].",
         ),
         (
             {"monitoring": True, "drainedHosts": ["manager-0"]},
@@ -443,7 +442,8 @@ def test_conflicting_settings_are_refused_with_file_and_key(changes, refusal):
         ),
         (
             {"availabilitySets": True, "zones": ["1"]},
-            "availabilitySets has no effect with zones, which keep hosts apart by themselves.",
+            "availabilitySets has no effect with zones, "
+            "which already put hosts in separate fault domains.",
         ),
         (
             {
@@ -451,12 +451,12 @@ def test_conflicting_settings_are_refused_with_file_and_key(changes, refusal):
                 "registryServer": "r.example",
                 "registryAccounts": {"r.example": "a:b"},
             },
-            "registryRotation has no effect on registryServer: "
-            "change its account in registryAccounts.",
+            "registryRotation has no effect on registryServer. "
+            "Change its credentials in registryAccounts.",
         ),
         (
             {"access": "bastion", "proxyCommand": "ssh -W %h gate"},
-            "access has no effect with proxyCommand: there is no Azure Bastion.",
+            "access has no effect with proxyCommand, so no Azure Bastion is created.",
         ),
         (
             {"keyVaultName": "keys"},

@@ -57,7 +57,7 @@ def deploy(tmp_path, monkeypatch):
     ids=["no sites", "another site", "it was protected"],
 )
 def test_a_new_loss_is_refused(deploy, last):
-    with pytest.raises(inputs.ComponentError, match="must not open the router shop"):
+    with pytest.raises(inputs.ComponentError, match="would expose the router shop"):
         deploy(last)
 
 
@@ -77,7 +77,7 @@ def test_a_running_site_gets_warnings_with_the_settings(deploy, last):
 def test_the_settings_take_the_place_of_the_flags(deploy):
     warnings = deploy({}, sitesTimeoutSeconds=600, trustedProxies=["198.51.100.0/24"])
 
-    assert "services.edge is left out" in warnings
+    assert "services.edge is not deployed" in warnings
     assert "sitesTimeoutSeconds" not in warnings
     assert "trustedProxies" not in warnings
 

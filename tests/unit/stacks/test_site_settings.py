@@ -15,9 +15,9 @@ LETS_ENCRYPT = built_in.SiteOptions.acme_directory
 STAGING = "https://acme-staging-v02.api.letsencrypt.org/directory"
 NAMES = [f"n{number}.acme.co.uk" for number in range(51)]
 TOO_MANY = (
-    "51 new names in acme.co.uk need a certificate, but Let's Encrypt gives a domain 50 "
-    "at once, and then one every 202 minutes: add the most important names first, or "
-    "set another acmeDirectory."
+    "51 new names in acme.co.uk need a certificate, "
+    "but Let's Encrypt issues only 50 per domain at once, and then one every 202 minutes. "
+    "Add the most important names first, or set another acmeDirectory."
 )
 
 

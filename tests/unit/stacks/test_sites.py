@@ -131,7 +131,7 @@ def test_a_preview_lists_the_records_before_there_is_an_address(monkeypatch):
 
     assert (
         "The sites need these DNS records:\n"
-        "  shop.example.org.  A  (the address that `up` prints)"
+        "  shop.example.org.  A  (the IP address that `up` prints)"
     ) in shown
 
 

@@ -140,7 +140,9 @@ async def evacuate(
     staying = await _find_and_hold_staying(client, services, node_id, returns=returns)
     for service in staying:
         name = service["Spec"]["Name"]
-        progress(f"{name} cannot run elsewhere, so it stays until the drain")
+        progress(
+            f"{name} cannot run on another node, so it keeps running until the drain"
+        )
     moving = {
         str(service["Spec"]["Name"]): service
         for service in services
@@ -174,8 +176,8 @@ async def evacuate(
             losses.append(f"'{name}' ({move.outcome.value}: {move.text})")
         elif move.outcome is moves.Outcome.NOWHERE:
             warn(
-                f"Service '{name}' has no other node than '{host}' for all of its "
-                f"tasks: {move.text}."
+                f"Service '{name}' cannot move all of its tasks from '{host}' to other "
+                f"nodes: {move.text}."
             )
         elif move.outcome is not moves.Outcome.MOVED:
             progress(
@@ -183,9 +185,9 @@ async def evacuate(
             )
     if losses:
         raise kit.ResourceError(
-            f"Node '{host}' is not drained, since that would stop healthy tasks "
-            f"without a replacement: service {', '.join(losses)}; "
-            "fix that, then run again."
+            f"Node '{host}' was not drained, because that would stop healthy tasks without "
+            f"a replacement: service {', '.join(losses)}. "
+            "Fix that, then run the command again."
         )
 
 
@@ -216,9 +218,9 @@ async def _refuse_last_of_platform(
             stranded.append(f"'{spec['Name']}' ({wanted})")
     if stranded:
         raise kit.ResourceError(
-            f"Node '{host}' is not drained, since no other node has a platform of "
-            f"service {', '.join(stranded)}; use an image for the other nodes, "
-            "then run again."
+            f"Node '{host}' was not drained, because no other node has a platform that can "
+            f"run service {', '.join(stranded)}. "
+            "Use an image that supports the other nodes, then run the command again."
         )
 
 
@@ -352,8 +354,8 @@ async def await_drained(
             raise
         for name in jobs.values():
             warn(
-                f"Job '{name}' still runs on '{host}'; "
-                "this run ends if the host leaves or restarts."
+                f"Job '{name}' is still running on '{host}'. "
+                "This run is aborted if the host leaves or restarts."
             )
 
 
@@ -423,7 +425,7 @@ async def _await_complete(client: SwarmClient, service_id: str, seconds: float) 
 
     A deleted service counts as converged.
     """
-    waiter = waiting.Waiter("a service to return", seconds)
+    waiter = waiting.Waiter("a service to converge again", seconds)
     try:
         while True:
             service, tasks, nodes = await convergence.read_service(client, service_id)

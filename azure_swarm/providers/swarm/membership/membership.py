@@ -47,10 +47,10 @@ _WAITS = {
     Verb.AWAIT_MANAGERS: "waiting for all managers",
     Verb.AWAIT_MEMBER: "waiting for the node to be ready",
     Verb.AWAIT_GONE: "waiting for the old node to be down",
-    Verb.AWAIT_OTHERS: "waiting for the other nodes to serve",
-    Verb.AWAIT_SERVING: "waiting for every node to serve",
-    Verb.AWAIT_PROBES: "waiting for the load balancer to find the managers",
-    Verb.AWAIT_REQUESTS: "waiting for the last requests",
+    Verb.AWAIT_OTHERS: "waiting for the other nodes to serve traffic",
+    Verb.AWAIT_SERVING: "waiting for every node to serve traffic",
+    Verb.AWAIT_PROBES: "waiting for the load balancer to probe the managers",
+    Verb.AWAIT_REQUESTS: "waiting for in-flight requests",
     Verb.AWAIT_DRAINED: "waiting for the last tasks to end",
 }
 
@@ -89,7 +89,9 @@ class Membership:
 
         If they still disagree at the timeout, return the last state seen.
         """
-        waiter = waiting.Waiter("the host and the managers to agree", _SETTLE_SECONDS)
+        waiter = waiting.Waiter(
+            "the host and the managers to report the same node state", _SETTLE_SECONDS
+        )
         last: Snapshot | None = None
         try:
             while True:
@@ -105,10 +107,10 @@ class Membership:
                 raise
             if last.engine is None:
                 self._warn(
-                    f"Host '{self._host}' does not answer over SSH, "
-                    "although the managers hear from it. "
-                    "If it cannot be repaired or emptied, "
-                    "stop its machine, then run again."
+                    f"Host '{self._host}' does not respond over SSH, "
+                    "although the managers still receive its heartbeats. "
+                    "If it cannot be repaired or drained, stop its VM, "
+                    "then run the command again."
                 )
             return last
 
@@ -318,9 +320,9 @@ class Membership:
             if node is None:
                 return
             raise kit.ResourceError(
-                f"Node '{node.hostname}' at {node.address} is alive and is not "
-                f"removed; if it is another machine than host '{self._host}', "
-                "give one of them another hostname."
+                f"Node '{node.hostname}' at {node.address} is still running, "
+                "so it was not removed. If it is a different machine from host "
+                f"'{self._host}', give one of them a different hostname."
             ) from error
 
     async def _demote(self, node_id: str) -> None:
@@ -337,9 +339,9 @@ class Membership:
         """
         client = self._client
         if leaving:
-            what = f"the other nodes to serve before '{self._host}' leaves"
+            what = f"the other nodes to serve traffic before '{self._host}' leaves"
         else:
-            what = f"every node to serve after '{self._host}' came back"
+            what = f"every node to serve traffic after '{self._host}' came back"
         waiter = waiting.Waiter(what, self._seconds)
         while True:
             info = await client.request("GET", "/info")
@@ -362,7 +364,7 @@ class Membership:
             )
             if not missing:
                 break
-            await waiter.pause(f"not yet: {', '.join(missing)}")
+            await waiter.pause(f"not ready: {', '.join(missing)}")
         if leaving:
             # Two nodes that leave must not rely on each other.
             client.retired[self._host] = leaving
@@ -388,7 +390,7 @@ class Membership:
                 warn=self._warn,
             )
         except kit.ResourceError:
-            self._progress("the node returns to service")
+            self._progress("canceling the drain")
             # If this rollback fails, the next run detects the unfinished work.
             with contextlib.suppress(kit.ResourceError):
                 await self._change_own(Availability="active")
@@ -404,7 +406,9 @@ async def find_member(client: SwarmClient, host: str, node_id: str) -> Node | No
     belong to the swarm.
     """
     down_since = math.inf
-    waiter = waiting.Waiter(f"node '{host}' to answer or to be gone", _CERTAIN_SECONDS)
+    waiter = waiting.Waiter(
+        f"node '{host}' to respond or to be reported as down", _CERTAIN_SECONDS
+    )
     while True:
         engine = await client.inspect(host)
         if engine is not None:
@@ -467,6 +471,6 @@ async def find_address(client: SwarmClient, host: str) -> str:
     words = output.split()
     if len(words) != 4:
         raise kit.ResourceError(
-            f"Host '{host}' does not report the address of its SSH connection."
+            f"Host '{host}' does not report the IP address of its SSH connection."
         )
     return words[2]

@@ -109,13 +109,13 @@ def plan_join(wanted: NodeSpec, snapshot: Snapshot) -> list[Action]:
         raise Refused(f"Host '{wanted.host}' cannot join: it cannot be reached.")
     if engine.state is LocalState.LOCKED:
         raise Refused(
-            f"Host '{wanted.host}' is locked; "
-            "unlock it with 'docker swarm unlock' on the host, then run again."
+            f"Host '{wanted.host}' is locked. "
+            "Unlock it with 'docker swarm unlock' on the host, then run the command again."
         )
     if engine.state is LocalState.ACTIVE and not _is_in_swarm(engine, snapshot):
         raise Refused(
-            f"Host '{wanted.host}' is a member of another swarm; "
-            "run 'docker swarm leave' on the host, then run again."
+            f"Host '{wanted.host}' is a member of another swarm. "
+            "Run 'docker swarm leave' on the host, then run the command again."
         )
 
     node = _find_by_id(engine.node_id, snapshot.nodes)
@@ -266,8 +266,8 @@ def _plan_change(wanted: NodeSpec, node: Node, snapshot: Snapshot) -> list[Actio
             actions += _with_quorum(Action(Verb.PROMOTE))
         elif quorum.is_last_manager(node, snapshot.nodes):
             raise Refused(
-                f"Manager '{node.hostname}' must not become a worker: "
-                "it is the last manager."
+                f"Manager '{node.hostname}' cannot become a worker, "
+                "because it is the last manager."
             )
         else:
             actions += _remove_obstacles(node, snapshot)
@@ -364,8 +364,9 @@ def plan_leave(host: str, node_id: str, snapshot: Snapshot) -> list[Action]:
         )
         if others:
             raise Refused(
-                f"Manager '{node.hostname}' must not leave: it is the last manager and "
-                f"{', '.join(others)} would be left without one; remove those first."
+                f"Manager '{node.hostname}' cannot leave, because it is the last manager "
+                f"and {', '.join(others)} would be left without one. "
+                "Remove those nodes first."
             )
         return [Action(Verb.LEAVE_BY_FORCE)] if engine is not None else []
 
@@ -464,8 +465,8 @@ def plan_restart(host: str, snapshot: Snapshot) -> list[Action]:
         managers = quorum.list_managers(snapshot.nodes)
         missing = sorted(other.hostname for other in managers if not other.reachable)
         raise Refused(
-            f"Manager '{node.hostname}' must not be restarted: "
-            f"{', '.join(missing) or 'a leader'} is missing; bring it back first."
+            f"Manager '{node.hostname}' cannot be restarted while "
+            f"{', '.join(missing) or 'a leader'} is missing. Bring it back first."
         )
 
     actions = [
@@ -508,6 +509,6 @@ def _require_member(host: str, snapshot: Snapshot) -> Node:
             return node
         state = f"is {engine.state.value}"
     raise Refused(
-        f"Host '{host}' must be a member of the swarm to be restarted in order; "
-        f"it {state}."
+        f"Host '{host}' must be a member of the swarm to be restarted gracefully, "
+        f"but it {state}."
     )

@@ -20,8 +20,8 @@ class Locked(Refused):
 
     def __init__(self, host: str) -> None:
         super().__init__(
-            f"Manager '{host}' is locked and its key is unknown; "
-            "unlock it with 'docker swarm unlock', then run again."
+            f"Manager '{host}' is locked and its key is unknown. "
+            "Unlock it with 'docker swarm unlock', then run the command again."
         )
 
 
@@ -94,10 +94,10 @@ def refuse_lost_quorum(leaving: Node, nodes: Sequence[Node]) -> None:
     needed = len(others) // 2 + 1
     if reachable < needed:
         raise Refused(
-            f"Manager '{leaving.hostname}' must not leave: "
-            f"of the {len(others)} managers that would remain "
-            f"{reachable} can be reached and quorum needs {needed}; "
-            "bring the others back first."
+            f"Manager '{leaving.hostname}' cannot leave without breaking the quorum. "
+            f"Of the {len(others)} managers that would remain, "
+            f"{reachable} can be reached and quorum needs {needed}. "
+            "Bring the others back first."
         )
 
 
@@ -117,23 +117,23 @@ def must_start_swarm(engines: Mapping[str, EngineInfo | None]) -> bool:
     )
     if len(swarms) > 1:
         raise Refused(
-            f"The managers are members of different swarms ({', '.join(swarms)}); "
-            "remove those that do not belong."
+            f"The managers are members of different swarms ({', '.join(swarms)}). "
+            "Remove the managers that do not belong to this stack's swarm."
         )
     if swarms:
         return False
     if active:
         raise Refused(
-            f"Host '{min(active)}' is a worker of a swarm whose managers are unknown; "
-            "run 'docker swarm leave' on the host, then run again."
+            f"Host '{min(active)}' is a worker of a swarm whose managers are unknown. "
+            "Run 'docker swarm leave' on the host, then run the command again."
         )
 
     unreachable = sorted(host for host, engine in engines.items() if engine is None)
     if unreachable:
         raise Refused(
-            f"No new swarm is started while {', '.join(unreachable)} cannot be "
-            "reached: a swarm may still run there; "
-            "bring it back, or remove it from the state with 'pulumi state delete'."
+            f"Cannot start a new swarm while {', '.join(unreachable)} cannot be reached, "
+            "because a swarm may still run there. "
+            "Bring the host back, or remove it from the state with 'pulumi state delete'."
         )
 
     known = {
@@ -149,9 +149,10 @@ def must_start_swarm(engines: Mapping[str, EngineInfo | None]) -> bool:
         is_returning = engine.state is LocalState.PENDING and engine.node_id != ""
         if engine.state is LocalState.ERROR or is_returning:
             raise Refused(
-                f"No new swarm is started while the engine of {host} may still belong "
-                f"to one ({engine.state.value}): restore that swarm, "
-                "or run 'docker swarm leave --force' on the host, then run again."
+                f"Cannot start a new swarm while the engine of {host} may still belong to "
+                f"one ({engine.state.value}). Restore that swarm, "
+                "or run 'docker swarm leave --force' on the host, "
+                "then run the command again."
             )
     return True
 
@@ -165,7 +166,8 @@ def refuse_second_swarm(others: Mapping[str, EngineInfo | None]) -> None:
     )
     if members:
         raise Refused(
-            f"No second swarm is started, since {', '.join(members)} has one without "
-            "any wanted manager; keep one of its managers until the next update, "
+            f"Cannot start a second swarm: a swarm already runs on {', '.join(members)}, "
+            "and none of the configured managers belongs to it. "
+            "Keep one of its managers until the next update, "
             "or run 'docker swarm leave --force' on these hosts."
         )

@@ -112,7 +112,7 @@ async def stop_serving(
         await traffic.stop()
         await traffic.await_silence()
     except kit.ResourceError as error:
-        warn(f"Node '{host}' leaves although requests may still arrive: {error}")
+        warn(f"Node '{host}' is leaving although requests may still arrive: {error}")
 
 
 async def gets_traffic(client: SwarmClient, host: str) -> bool:

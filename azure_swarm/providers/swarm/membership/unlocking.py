@@ -91,8 +91,8 @@ async def await_managers(client: SwarmClient) -> None:
     key.
     """
     what = (
-        "all managers to be reachable, "
-        "since one that misses a change of the unlock key stays locked"
+        "all managers to be reachable, because a manager that misses a change of the "
+        "unlock key stays locked"
     )
     waiter = waiting.Waiter(what, _RETURN_SECONDS)
     while True:

@@ -131,7 +131,7 @@ async def wait_until_complete(
                 f"tasks{rollout_status.quote_errors(tasks)}."
             )
         if course.keeps_failing:
-            loop = f"tasks have kept ending for {_LONGEST_FAILURE} s"
+            loop = f"tasks have been exiting repeatedly for {_LONGEST_FAILURE} s"
             raise _Failure(f"failed: {loop}{rollout_status.quote_errors(failed)}.")
 
         # If the hosts are full, `room` lets the update finish. The managers do not autoscale a
@@ -149,8 +149,8 @@ async def wait_until_complete(
         patience = seconds + max(rollout_status.get_step_seconds(service), stopping)
         if course.seconds_still > patience:
             raise _Failure(
-                f"did not converge. Nothing has advanced for {patience:.0f} s; "
-                f"last seen: {result.text}."
+                "did not converge. "
+                f"It made no progress for {patience:.0f} s; last seen: {result.text}."
             )
         return False
 
@@ -179,8 +179,8 @@ async def _check_processor(
     present = {platforms.describe_nodes([node]) for node in own}
     if len(present) == 1 and await explanations.is_unexecutable(client, failed):
         raise _Failure(
-            f"failed: its nodes are {present.pop()}, and cannot execute its image; "
-            "use one for that platform."
+            f"failed: its nodes are {present.pop()}, and cannot execute its image. "
+            "Use an image built for that platform."
         )
 
 

@@ -24,8 +24,8 @@ _UNEXECUTABLE = re.compile(
     r"\n +(exec \S+|\S+ exec user process caused): exec format error\s*\Z"
 )
 _RUNS_ONCE = (
-    " Its tasks end with success; if it is meant to run once, "
-    "write 'restart: \"no\"' or 'deploy.mode: replicated-job'."
+    " Its tasks exit successfully. "
+    "If it is a one-off job, set 'restart: \"no\"' or 'deploy.mode: replicated-job'."
 )
 # The engine writes logfmt and quotes as Go does: like JSON, except for control
 # characters (\x1b, \a, \v).
@@ -125,7 +125,9 @@ async def _find_host(client: SwarmClient, task: ApiObject) -> str:
     for node in await client.list_nodes():
         if node.node_id == task.get("NodeID"):
             return node.hostname
-    raise kit.ResourceError(f"Task {task['ID']} is on no node of the swarm.")
+    raise kit.ResourceError(
+        f"Task {task['ID']} is not assigned to any node of the swarm."
+    )
 
 
 async def quote_health_check(

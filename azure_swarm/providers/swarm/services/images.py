@@ -23,7 +23,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 _T = TypeVar("_T")
 # An unresponsive registry must not delay a preview.
 _SECONDS = 5
-_NO_ANSWER = f"none within {_SECONDS} seconds"
+_NO_ANSWER = f"no response within {_SECONDS} seconds"
 # A registry's error codes for a missing image. Any proxy may respond with a bare 404.
 _MISSING = re.compile(r"\b(manifest|name) unknown\b")
 
@@ -72,18 +72,18 @@ class Images:
 
         name = inputs["name"]
         if digest and not old:
-            context.info(f"Service '{name}' gets the image {pinned}.")
+            context.info(f"Service '{name}' will use the image {pinned}.")
         elif digest and pinned != old:
             has_moved = comparison.is_pinned(image, old)
             reason = ", since the tag has moved" if has_moved else ""
             context.warn(
-                f"Service '{name}' gets another image{reason}: {old} -> {pinned}."
+                f"Service '{name}' will use a different image{reason}: {old} -> {pinned}."
             )
         elif not digest and not _is_same(image, old):
             context.warn(
-                f"Service '{name}' gets the image {image} without a digest, "
-                "so each node pulls what the tag means at that moment. "
-                f"The registry's answer: {error}"
+                f"Service '{name}' will use the image {image} without a digest, "
+                "so nodes may pull different versions of the tag. "
+                f"The registry lookup failed: {error}"
             )
 
         service = Service(spec)

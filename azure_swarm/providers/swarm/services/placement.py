@@ -30,8 +30,8 @@ async def place(
     present = _describe_misfits(spec, wanted, nodes)
     if present and not own:
         context.warn(
-            f"Service '{name}' has an image for {platforms.describe(wanted)}, but its "
-            f"nodes are {present}, so it runs only if they emulate that."
+            f"Service '{name}' has an image for {platforms.describe(wanted)}, "
+            f"but its nodes are {present}. It runs only if the nodes emulate that platform."
         )
         return spec
     return platforms.restrict(spec, wanted, nodes)
@@ -49,8 +49,8 @@ async def refuse_foreign(client: SwarmClient, name: str, spec: Plain) -> None:
     nodes = await client.request("GET", "/nodes")
     if present := _describe_misfits(spec, wanted, nodes):
         raise kit.ResourceError(
-            f"Service '{name}' asks for the platform {platforms.describe(wanted)}, but "
-            f"its nodes are {present}; change or remove 'platform', or add such a node."
+            f"Service '{name}' asks for the platform {platforms.describe(wanted)}, "
+            f"but its nodes are {present}. Change or remove 'platform', or add such a node."
         )
 
 

@@ -47,8 +47,8 @@ class Move:
         holder = self.holder["Spec"]["Name"]
         move = f"Port {number} moves from service '{holder}' to '{name}'"
         if self.both_in_host_mode:
-            return f"{move}, one node after the other."
-        return f"{move}, and does not answer for some seconds."
+            return f"{move}, one node at a time."
+        return f"{move}, with a few seconds of downtime."
 
 
 def is_entry(service: Service) -> bool:
@@ -103,8 +103,8 @@ def find_moves(
             elif not is_ours:
                 raise kit.ResourceError(
                     f"Service '{name}' publishes port {port[1]}, "
-                    f"which service '{holder_name}' of another program has; "
-                    "remove that service or choose another port."
+                    f"which service '{holder_name}' of another program already uses. "
+                    "Remove that service or choose another port."
                 )
             moves.append(Move(port, holder, both_in_host_mode, begun))
     return moves

@@ -56,7 +56,8 @@ class Room:
             self._lowered = allowed.clamp(max(len(running) - 1, 1))
         if replicas > self._lowered:
             self._progress(
-                f"the hosts are full, so it has {self._lowered} tasks for now"
+                "the hosts are at capacity, so the service is temporarily scaled down to "
+                f"{self._lowered} tasks"
             )
             self._before = replicas
             await self._scale(replicas, self._lowered)

@@ -169,9 +169,10 @@ async def was_down(client: SwarmClient, service_id: str) -> bool:
 def describe(name: str) -> str:
     """Return the message that explains why `up` restarts a stopped service."""
     return (
-        f"Service '{name}' lacks a task that its restart policy does not replace, so "
-        "its tasks start again; the condition 'any' without max_attempts keeps a server "
-        "running, and 'none' lets a task end for good."
+        f"Service '{name}' is missing a task that its restart policy does not replace, "
+        "so its tasks will be restarted. "
+        "To keep a server running, use the restart condition 'any' without max_attempts. "
+        "For a one-off job, use 'none'."
     )
 
 

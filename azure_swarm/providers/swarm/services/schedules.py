@@ -23,9 +23,10 @@ async def warn_of_cronjob(
     for service in await client.read_shared("/services", math.inf):
         if automation.runs_cronjob(service["Spec"]):
             context.warn(
-                f"The managers start job '{inputs['name']}', and swarm-cronjob would "
-                f"double or end its runs; remove service '{service['Spec']['Name']}', "
-                "unless this update does."
+                f"The managers schedule job '{inputs['name']}', "
+                "and swarm-cronjob would duplicate or abort its runs. "
+                f"Remove service '{service['Spec']['Name']}', "
+                "unless this update already removes it."
             )
 
 
@@ -41,6 +42,6 @@ async def warn_of_run(
     _, tasks, nodes = await convergence.read_service(client, service_id)
     if rollout_status.list_alive(tasks, nodes):
         context.warn(
-            f"Job '{inputs['name']}' is running, and a change ends this run; "
-            "the next one starts by its schedule."
+            f"Job '{inputs['name']}' is running, and changing the job aborts this run. "
+            "The next run starts on schedule."
         )

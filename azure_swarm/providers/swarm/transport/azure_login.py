@@ -75,13 +75,15 @@ def require_login(subscription: str) -> None:
 
 def explain(login: Login) -> str:
     """Return error text that names the login method used and why azure-native's may differ."""
-    used = "the login of 'az', since no ARM_ variable asks for another"
+    used = (
+        "the login of 'az', because no ARM_ environment variable selects another method"
+    )
     if login is not Login.CLI:
         used = f"the login of {login}"
     return (
-        f"This was {used}. Settings such as azure-native:clientId and "
-        "azure-native:environment count for azure-native alone: "
-        "set ARM_CLIENT_ID, ARM_ENVIRONMENT and the like instead."
+        f"The request used {used}. Settings such as azure-native:clientId and "
+        "azure-native:environment apply only to azure-native. "
+        "Set ARM_CLIENT_ID, ARM_ENVIRONMENT and similar environment variables instead."
     )
 
 

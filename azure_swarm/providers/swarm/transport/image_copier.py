@@ -95,8 +95,8 @@ class Copier:
                 # An index lists attestations as images for the platform unknown/unknown.
                 found = ", ".join(sorted(offered.keys() - {"unknown/unknown"}))
                 raise kit.ResourceError(
-                    f"Image {order.source.server}/{order.source.name} must be for "
-                    f"{platform}, which the hosts are; got one for {found or 'none'}."
+                    f"Image {order.source.server}/{order.source.name} must support the "
+                    f"hosts' platform {platform}. Its platforms are: {found or 'none'}."
                 )
             chosen.update(images)
         if order.previous:
@@ -191,8 +191,8 @@ class Copier:
                 )
             if manifest.kind not in manifests.KINDS:
                 raise kit.ResourceError(
-                    f"Image {source.server}/{source.name} must have a manifest of OCI "
-                    f"or of Docker's schema 2; got {manifest.kind}."
+                    f"Image {source.server}/{source.name} must have an OCI or Docker "
+                    f"schema 2 manifest; got {manifest.kind}."
                 )
             return manifest
 

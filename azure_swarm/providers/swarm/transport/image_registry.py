@@ -53,7 +53,7 @@ class Repository:
             manifest = Manifest(answer.headers.get_content_type(), answer.read())
         if ":" in reference and manifest.digest != reference:
             raise RegistryError(
-                f"Registry {self.server} has another image in place of "
+                f"Registry {self.server} returned a different image than the requested "
                 f"{self.name}@{reference}.",
                 404,
             )

@@ -30,7 +30,7 @@ def make_no_manager(
     reasons = dict.fromkeys(
         causes[host] for host, state in states.items() if state == UNREACHABLE
     )
-    sentence = f"No manager of the swarm answers ({listed})"
+    sentence = f"No manager of the swarm responds ({listed})"
     if reasons:
         sentence += f": {'; '.join(reasons)}"
     return NoManager(f"{sentence}.")
@@ -51,11 +51,11 @@ def make_quorum_lost(
     survivor = min(leaderless)
     command = make_recovery_command(leaderless[survivor])
     return QuorumLost(
-        f"The swarm has lost its quorum ({listed}): tasks keep running, "
-        "but nothing can be changed. Bring another manager back; "
-        f"if they are gone for good, run '{command}' on {survivor}, "
-        "then refresh and up. azure-swarm's docs/troubleshooting.md says what to do with "
-        "autolock, which refuses that command."
+        f"The swarm has lost its quorum ({listed}). "
+        "Tasks keep running, but nothing can be changed. Bring another manager back. "
+        f"If the other managers are permanently lost, run '{command}' on {survivor}, "
+        "then run 'refresh' and 'up'. With autolock, Docker refuses that command, "
+        "and 'azure-swarm doctor' prints the alternative."
     )
 
 

@@ -175,9 +175,12 @@ class Session:
                     0,
                 ) from error
             if isinstance(reason, http.client.IncompleteRead):
-                sentence = f"Registry {self._server} breaks off sending {self._name}."
+                sentence = (
+                    f"Registry {self._server} closed the connection "
+                    f"while sending {self._name}."
+                )
             else:
-                sentence = f"Registry {self._server} does not answer: {reason}."
+                sentence = f"Registry {self._server} does not respond: {reason}."
             raise RegistryError(sentence, 0) from error
 
     def _log_in(self, challenges: Iterable[str], actions: str) -> str:
@@ -210,8 +213,7 @@ class Session:
             raise RegistryError(str(refusal), error.code, refusal.seconds) from error
         except (json.JSONDecodeError, UnicodeError, KeyError, AttributeError) as error:
             raise RegistryError(
-                f"Registry {self._server} answers the login for {self._name} "
-                "without a token.",
+                f"Registry {self._server} returned no login token for {self._name}.",
                 http.HTTPStatus.UNAUTHORIZED,
             ) from error
 
@@ -226,13 +228,12 @@ class Session:
         if error.code == http.HTTPStatus.TOO_MANY_REQUESTS and "pull rate" in said:
             account = "an account with a higher limit" if self._basic else "an account"
             return PullLimit(
-                f"Registry {self._server} allows no more pulls of {self._name} for "
-                f'now: wait some hours, or set registryAccounts["{self._server}"] to '
-                f"{account}.",
+                f"Registry {self._server} is rate-limiting pulls of {self._name}. "
+                f'Wait a few hours, or set registryAccounts["{self._server}"] to {account}.',
                 error.code,
             )
 
-        what = f"answers {error.code} about"
+        what = f"returned HTTP {error.code} for"
         if error.code in (401, 403):
             what = "refuses the login for"
         sentence = f"Registry {self._server} {what} {self._name}: {said}."

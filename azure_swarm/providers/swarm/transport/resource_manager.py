@@ -73,8 +73,8 @@ class ResourceManager:
         except TimeoutError as error:
             raise RequestRefused(
                 0,
-                f"{method} {path} has not ended after {_OPERATION_SECONDS} s; "
-                "repeat the command.",
+                f"{method} {path} did not finish within {_OPERATION_SECONDS} s. "
+                "Run the command again.",
             ) from error
 
     async def _complete(
@@ -187,8 +187,8 @@ class ResourceManager:
         except ModuleNotFoundError as error:
             # `destroy` and `refresh` use the provider plugin of the program that ran last.
             raise kit.ResourceError(
-                "The provider of azure-swarm-core cannot ask Azure: "
-                "run `python -m azure_swarm.plugins` where azure-swarm is installed."
+                "The provider of azure-swarm-core cannot call Azure. "
+                "Run `python -m azure_swarm.plugins` where azure-swarm is installed."
             ) from error
 
         login = azure_login.find_login()
@@ -235,7 +235,7 @@ def _read_pause(headers: Any) -> float:
 def read_reason(error: kit.Plain) -> str:
     """Join an Azure error's message with its nested details, which often hold the real cause."""
     details = [read_reason(detail) for detail in error.get("details") or ()]
-    return " ".join([error.get("message") or "Azure names no reason.", *details])
+    return " ".join([error.get("message") or "Azure gave no reason.", *details])
 
 
 def _read_state(resource: kit.Plain) -> str:

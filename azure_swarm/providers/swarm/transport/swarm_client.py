@@ -145,7 +145,7 @@ class SwarmClient:
 
         Raises `NoManager`, `QuorumLost`, `EngineError`.
         """
-        waiter = waiting.Waiter("a manager that answers", _ELECTION_SECONDS)
+        waiter = waiting.Waiter("a manager to respond", _ELECTION_SECONDS)
         while True:
             try:
                 manager = await self.manager()
@@ -258,7 +258,7 @@ class SwarmClient:
                 return host, await self.inspect(host)
             except EngineError as error:
                 # Other managers may be healthy.
-                self._note_failure(host, f"the engine of '{host}' answers: {error}")
+                self._note_failure(host, f"the engine of '{host}' reports: {error}")
                 return host, None
 
         inspections = [
@@ -304,8 +304,8 @@ class SwarmClient:
         remaining = self._return_deadline - waiting.get_time()
         if not self.possible_members or remaining <= 0:
             return False
-        progress(f"waiting for {', '.join(self.possible_members)} to answer")
-        waiter = waiting.Waiter("a manager that answers", remaining)
+        progress(f"waiting for {', '.join(self.possible_members)} to respond")
+        waiter = waiting.Waiter("a manager to respond", remaining)
         with contextlib.suppress(waiting.DeadlineReached):
             while True:
                 self.expect_manager()
@@ -350,7 +350,7 @@ class SwarmClient:
 
         After an election, wait until the new leader knows which of them are alive.
         """
-        what = "the new leader to hear from all nodes"
+        what = "the new leader to receive heartbeats from all nodes"
         waiter = waiting.Waiter(what, _ELECTION_SECONDS)
         while True:
             answer = await self.request("GET", "/nodes")
@@ -358,7 +358,7 @@ class SwarmClient:
             unheard = [node.hostname for node in listed if node.unheard]
             if not unheard:
                 return listed
-            await waiter.pause(f"not yet: {', '.join(unheard)}")
+            await waiter.pause(f"no heartbeat from {', '.join(unheard)}")
 
     async def cluster_id(self) -> str:
         """Return the swarm's id."""

@@ -116,7 +116,9 @@ class AttachedDisk(kit.ResourceType):
             try:
                 return await move.is_complete()
             except resource_manager.RequestRefused as error:
-                context.warn(f"Azure does not say where the disk is. {error}")
+                context.warn(
+                    f"Could not ask Azure which VM the data disk is attached to. {error}"
+                )
                 return True
 
         if await self._client.try_read(read) is False:

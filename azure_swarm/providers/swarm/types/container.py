@@ -89,7 +89,7 @@ class Container(kit.ResourceType):
         await engine.request("POST", f"/containers/{created['Id']}/start")
 
         if inputs["readySeconds"]:
-            context.progress("waiting for the load balancer to use it")
+            context.progress("waiting for the load balancer to send traffic to it")
             await asyncio.sleep(inputs["readySeconds"])
         return kit.CreateResult(created["Id"], {"containerId": created["Id"]})
 

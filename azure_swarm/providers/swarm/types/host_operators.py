@@ -86,7 +86,7 @@ async def send(hosts: Hosts, host: str, request: Sequence[str]) -> list[str]:
     lines = answer.splitlines()
     if lines[-1:] != [ssh_keys.END]:
         raise kit.ResourceError(
-            f"Host '{host}' has booted with an earlier release, and cannot change its "
-            "keys: 'up' replaces it."
+            f"Host '{host}' was created by an earlier version of azure-swarm, "
+            "and cannot change its SSH keys. Run 'up' to replace it."
         )
     return lines[:-1]

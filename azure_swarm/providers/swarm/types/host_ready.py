@@ -140,7 +140,7 @@ class HostReady(kit.ResourceType):
         await self._await_output(
             host,
             "true",
-            f"host '{host}' to answer over SSH",
+            f"host '{host}' to respond over SSH",
             deadline,
             seconds=_LOGIN_SECONDS,
         )
@@ -272,7 +272,7 @@ class HostReady(kit.ResourceType):
             outputs = await self._read_outputs(resource_id)
         except EngineError as error:
             raise kit.NoAnswer(
-                f"The engine of host '{resource_id}' answers: {error}"
+                f"The engine of host '{resource_id}' reports: {error}"
             ) from error
 
         inputs = {"host": resource_id}
@@ -282,7 +282,8 @@ class HostReady(kit.ResourceType):
                 inputs[key] = value
         if state.get("engineId") not in (None, outputs["engineId"]):
             raise kit.InitializationFailed(
-                f"Host '{resource_id}' is another machine; the next 'up' waits for it.",
+                f"Host '{resource_id}' is now a different machine. "
+                "The next 'up' waits for it to be ready.",
                 resource_id=resource_id,
                 outputs=state,
                 inputs=inputs,
@@ -313,16 +314,15 @@ class HostReady(kit.ResourceType):
                 waiter.last_seen = str(error).rstrip(".")
                 return None
 
-        what = f"a host to answer by the new access, '{access}'"
+        what = f"a host to respond through the new access method '{access}'"
         context.progress(f"waiting for {what}")
         seconds = context.timeout or _ACCESS_SECONDS
         try:
             await waiting.wait_for(what, probe, seconds=seconds)
         except waiting.DeadlineReached as error:
             raise kit.ResourceError(
-                f"{error} The old way to the hosts stays: "
-                "correct 'access' or 'proxyCommand', or set it back, "
-                "then run 'up' again."
+                f"{error} The previous access method is kept. "
+                "Correct or revert 'access' or 'proxyCommand', then run 'up' again."
             ) from error
         return self.predict_update(state, inputs)
 

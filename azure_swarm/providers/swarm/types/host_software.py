@@ -136,8 +136,8 @@ class HostSoftware(kit.ResourceType):
         mark = await self._client.get().hosts.run(resource_id, command)
         if mark != _make_mark(inputs):
             raise kit.InitializationFailed(
-                f"Host '{resource_id}' may lack some of its files or units. "
-                "The next 'up' brings them, and restarts no task.",
+                f"Host '{resource_id}' may be missing some of its managed files or systemd "
+                "units. The next 'up' installs them without restarting tasks.",
                 resource_id=resource_id,
                 outputs={},
                 inputs=inputs,
@@ -157,10 +157,12 @@ class HostSoftware(kit.ResourceType):
         old = _index_files(state.get("config"))
         new = _index_files(inputs.get("config"))
         changes = [f"writes {path}" for path in new if new[path] != old.get(path)]
-        changes += [f"takes out {path}" for path in old if path not in new]
+        changes += [f"removes {path}" for path in old if path not in new]
         changes += [f"installs {name}" for name in _list_added(state, inputs)]
         if changes:
-            context.info(f"hostConfig, in place: {'; '.join(changes)}")
+            context.info(
+                f"hostConfig is applied to the running host: {'; '.join(changes)}"
+            )
         _warn_of_packages(context, state, inputs)
         return {}
 
@@ -213,6 +215,6 @@ def _warn_of_packages(context: kit.Context, state: Plain, inputs: Plain) -> None
     dropped = {package.partition("=")[0] for package in _list_added(inputs, state)}
     if names := ", ".join(sorted(dropped - added)):
         context.warn(
-            f"hostConfig no longer has {names}, but no package is removed from a "
-            "running host. Use apt-get there, or replace the host."
+            f"hostConfig no longer lists {names}, but packages are not removed from a "
+            "running host. Use apt-get on the host, or replace the host."
         )

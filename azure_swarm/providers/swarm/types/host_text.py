@@ -111,7 +111,7 @@ class HostText(kit.ResourceType):
             await self._run(state["host"], *_make_command(state))
         except HostUnreachable as error:
             context.warn(
-                f"{state['path']} on host '{state['host']}' stays as it is: {error}"
+                f"{state['path']} on host '{state['host']}' was left unchanged: {error}"
             )
 
 

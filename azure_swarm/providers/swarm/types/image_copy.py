@@ -135,8 +135,8 @@ class ImageCopy(kit.ResourceType):
                 outputs["digest"] = previous.digest
         elif outputs["digest"] == previous.digest:
             context.info(
-                f"The tag of {inputs['source']} has moved, but the image for the hosts "
-                "is the same."
+                f"The tag of {inputs['source']} has moved, "
+                "but the image for the hosts' platform is the same."
             )
         else:
             context.warn(
@@ -192,7 +192,7 @@ class ImageCopy(kit.ResourceType):
         """Predict the outputs for a new source image, and report its digest and size."""
         digest = await self._resolve(inputs)
         if digest and not _find_digest(inputs["source"]):
-            context.info(f"The tag of {inputs['source']} means {digest}.")
+            context.info(f"The tag of {inputs['source']} resolves to {digest}.")
         plan = await self._try_plan(inputs, digest, previous)
         return _predict(context, inputs, digest, plan)
 

@@ -272,7 +272,7 @@ class Network(kit.ResourceType):
             context.progress("waiting for its last tasks to end")
             try:
                 await waiting.wait_for(
-                    f"network '{state['name']}' to be free",
+                    f"network '{state['name']}' to be unused",
                     probe,
                     seconds=_DELETE_SECONDS,
                 )
@@ -341,8 +341,8 @@ def _refuse_overlap(name: str, spec: Plain, networks: list[Plain]) -> None:
             if any(_overlap(wanted, taken) for taken in _list_subnets(network)):
                 raise objects.Taken(
                     f"Network '{name}' needs the subnet {wanted}, "
-                    f"which network '{network['Name']}' uses; "
-                    "the new network is created before the old one is deleted, "
+                    f"which network '{network['Name']}' uses. "
+                    "The new network is created before the old one is deleted, "
                     "so choose another subnet."
                 )
 

@@ -103,8 +103,8 @@ class LeaveQueue:
             )
             if self._failed and serves:
                 raise kit.ResourceError(
-                    f"Node '{host}' stays, since '{self._failed}' failed to leave "
-                    "before it; fix that node, then run again."
+                    f"Node '{host}' was not removed, because '{self._failed}' failed to "
+                    "leave before it. Fix that node, then run the command again."
                 )
 
             may_leave = planner.may_start_leaving(
@@ -273,7 +273,10 @@ class SwarmNode(kit.ResourceType):
                 if not member_id:
                     raise
 
-            reason = str(error) or f"Node '{host}' was interrupted while it changed."
+            reason = (
+                str(error)
+                or f"Node '{host}' was interrupted while it was being changed."
+            )
             outputs = {"nodeId": member_id, "address": state.get("address", "")}
             raise kit.InitializationFailed(
                 reason,
@@ -321,7 +324,7 @@ class SwarmNode(kit.ResourceType):
         context: kit.Context,
     ) -> contextlib.AbstractAsyncContextManager[None]:
         if self._managers.locked():
-            context.progress("waiting for another manager to change")
+            context.progress("waiting for another manager's update to finish")
         return self._managers
 
     async def read(
@@ -461,8 +464,8 @@ class SwarmNode(kit.ResourceType):
                 return
             raise kit.NoAnswer(
                 f"Node '{host}' may still be alive: neither its host nor a manager "
-                f"answers ({silent}). "
-                f"If they are gone for good, refresh with {kit.FORCE}=1."
+                f"responds ({silent}). "
+                f"If they are permanently lost, refresh with {kit.FORCE}=1."
             )
         if node_id and engine.node_id not in ("", node_id):
             return
@@ -470,11 +473,10 @@ class SwarmNode(kit.ResourceType):
         if not client.has_ended and engine.state is not LocalState.INACTIVE:
             if client.has_answered or _is_manager(state):
                 raise kit.NoAnswer(
-                    f"Node '{host}' cannot leave in order: "
-                    f"no manager answers ({silent})."
+                    f"Node '{host}' cannot leave gracefully: no manager responds ({silent})."
                 )
             context.warn(
-                f"No manager of the swarm answers ({silent}), "
+                f"No manager of the swarm responds ({silent}), "
                 f"so node '{host}' leaves by force once its traffic has stopped."
             )
             seconds = state.get("drainSeconds", 0)
@@ -502,10 +504,9 @@ async def _refuse_other_swarm(
     engine = await client.inspect(host)
     if engine and engine.cluster_id:
         raise quorum.Refused(
-            f"Manager '{host}' has its swarm still, "
-            "but an update that was refused has started another one on "
-            f"{', '.join(names)}. Take that update back as a whole, "
-            "with its names, and run 'up'."
+            f"Manager '{host}' still belongs to the original swarm, "
+            f"but a refused update has started a second swarm on {', '.join(names)}. "
+            "Revert all changes of that update, including any renaming, and run 'up'."
         )
 
 

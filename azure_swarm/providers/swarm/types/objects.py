@@ -122,8 +122,7 @@ def refuse_foreign(
     if owner != names.get_stack(wanted):
         origin = f"belongs to stack '{owner}'" if owner else "was made by hand"
         raise Taken(
-            f"{kind} '{name}' exists already and {origin}; "
-            "remove it or choose another name."
+            f"{kind} '{name}' exists already and {origin}. Remove it or choose another name."
         )
 
 
@@ -207,7 +206,7 @@ async def _delete_superseded(
         return True
 
     try:
-        await waiting.wait_for(f"{path} to be free", probe, seconds=_SWEEP_SECONDS)
+        await waiting.wait_for(f"{path} to be unused", probe, seconds=_SWEEP_SECONDS)
     except waiting.DeadlineReached:
         # Something other than a service uses the object. Retry after the next service is
         # deployed.
@@ -226,8 +225,7 @@ def _warn_of_leftovers(
         kind, object_id = path.removeprefix("/").split("s/", 1)
         warn(
             f"{kind.capitalize()} '{object_id}' has been replaced but not removed: "
-            f"{str(error).rstrip('.')}; "
-            f"run 'docker {kind} rm {object_id}' on a manager."
+            f"{str(error).rstrip('.')}. Run 'docker {kind} rm {object_id}' on a manager."
         )
 
 
@@ -248,7 +246,7 @@ async def find_deletion(
     for item in items:
         if object_id in (item.get("ID"), item.get("Id")):
             return {}
-    context.info("This no longer exists, so it is created again.")
+    context.info("This resource no longer exists, so it will be created again.")
     return {key: kit.Change(kit.ChangeKind.UPDATE, replace=True)}
 
 

@@ -207,7 +207,7 @@ async def wait_until_admitted(server: str, login: dict[str, str]) -> None:
                 return str(error)
         return ""
 
-    what = "the registry's firewall to let this machine in"
+    what = "the registry's firewall to allow this machine's IP address"
     waiter = waiting.Waiter(what, _FIREWALL_SECONDS)
     while refusal := await find_refusal():
         await waiter.pause(refusal)

@@ -300,9 +300,9 @@ class Service(kit.ResourceType):
             after = views.Service(spec).mode
             if after not in ("", before):
                 context.warn(
-                    f"Service '{name}' is deleted and created again, since swarm cannot "
-                    f"change its mode from {before} to {after}; "
-                    "it does not answer in between."
+                    f"Service '{name}' is deleted and created again, "
+                    f"because swarm cannot change its mode from {before} to {after}. "
+                    "This causes downtime."
                 )
                 return None
 
@@ -348,20 +348,20 @@ class Service(kit.ResourceType):
             if live and (bound := _find_bound(spec, live)) is not None:
                 context.warn(
                     f"Service '{inputs['name']}' has {automation.find_replicas(live)} "
-                    f"replicas, which is outside its range, so it gets {bound}."
+                    f"replicas, which is outside its range, so it is scaled to {bound}."
                 )
 
             if _has_new_account(state, inputs):
                 service, tasks, _ = await convergence.read_service(client, service_id)
                 if _runs_once_on_new_hosts(service, tasks):
                     context.warn(
-                        f"Service '{inputs['name']}' runs again on every host, since "
-                        "new hosts need its new registry account."
+                        f"Service '{inputs['name']}' runs again on every host, "
+                        "because new hosts need its new registry credentials."
                     )
                 elif rollout_status.has_moved_tasks(service, tasks):
                     context.warn(
-                        f"Service '{inputs['name']}' gets another registry account, "
-                        "so its tasks that have moved from a drained node restart."
+                        f"Service '{inputs['name']}' has new registry credentials. This "
+                        "restarts any of its tasks that were moved from a drained node."
                     )
             return _predict_image(spec, live)
 
@@ -425,7 +425,7 @@ class Service(kit.ResourceType):
         if missing:
             raise kit.ResourceError(
                 f"Service '{inputs['name']}' needs {' and '.join(missing)}, "
-                "which the swarm does not have; create it first."
+                "which the swarm does not have. Create it first."
             )
         return ids
 
@@ -604,7 +604,7 @@ class Service(kit.ResourceType):
             # The swarm already has the new spec, so the next `up` must update the service
             # even if the user reverts the edit.
             interrupted = (
-                f"Service '{inputs['name']}' was interrupted before it was complete."
+                f"Service '{inputs['name']}' was interrupted before it converged."
             )
             image = _mark_image(context, _predict_image(spec, service))
             raise kit.InitializationFailed(
@@ -649,7 +649,7 @@ class Service(kit.ResourceType):
         failure = await convergence.find_failure(client, service_id)
         if failure is not None or resource_id != service_id:
             reason = (
-                f"Service '{inputs['name']}' is not complete: "
+                f"Service '{inputs['name']}' has not converged: "
                 f"{failure or 'its create was interrupted'}."
             )
             raise kit.InitializationFailed(
@@ -879,9 +879,9 @@ def _warn_of_kept_volumes(
         return
     for volume in changes.list_kept_volumes(inputs["spec"], live):
         context.warn(
-            f"Service '{inputs['name']}' has other options for volume '{volume}', but "
-            "nodes that have this volume keep it as it is; to apply them, give it "
-            "another name."
+            f"Service '{inputs['name']}' has new options for volume '{volume}', "
+            "but Docker does not change existing volumes. "
+            "To apply the options, give the volume another name."
         )
 
 

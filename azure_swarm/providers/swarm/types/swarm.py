@@ -182,8 +182,8 @@ class Swarm(kit.ResourceType):
             if leftovers:
                 names = ", ".join(node.hostname or node.node_id for node in leftovers)
                 context.info(
-                    f"The swarm still lists {names}, but their machines are gone: "
-                    "'up' removes them from it."
+                    f"The swarm still lists {names}, but their VMs no longer exist. "
+                    "Run 'up' to remove these nodes."
                 )
             replaced = planner.list_replaced(nodes, hosts)
             if leftovers or replaced:
@@ -266,7 +266,7 @@ class Swarm(kit.ResourceType):
         """Adopt the swarm that a manager belongs to, or initialize a swarm on the first manager."""
         client = self._client.get()
         managers = inputs["managers"]
-        context.progress("waiting for the managers to answer")
+        context.progress("waiting for the managers to respond")
         known = _merge(managers, client.known_managers)
         await unlocking.unlock_all(client, known, "")
         client.expect_manager()
@@ -341,7 +341,7 @@ class Swarm(kit.ResourceType):
         client = self._client.get()
         book = state.get("addressBook", [])
         client.remember(book, resource_id)
-        context.progress("waiting for the managers to answer")
+        context.progress("waiting for the managers to respond")
         await unlocking.unlock_all(client, book, state.get("unlockKey", ""))
         await _check_change(client, context, inputs, state)
 
@@ -421,8 +421,8 @@ async def _check_change(
             continue
         if not kit.contains_unknown(given) and given != value:
             raise kit.ResourceError(
-                f"'{key}' must stay {value!r}, since a swarm keeps what it started "
-                f"with; got {given!r}."
+                f"'{key}' must stay {value!r}, because it cannot be changed after the "
+                f"swarm is created; got {given!r}."
             )
 
     wanted = inputs.get("nodes")

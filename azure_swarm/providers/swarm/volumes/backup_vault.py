@@ -81,9 +81,10 @@ class BackupVault:
         while refusal := await self._try_to_protect(instance):
             if ungranted:
                 raise kit.ResourceError(
-                    "No backups are scheduled: the Backup vault needs two roles, which "
-                    "you may not assign. An owner of the subscription runs these; deploy "
-                    "again a few minutes later.\n" + "\n".join(ungranted)
+                    "No backups are scheduled: the Backup vault needs two roles, "
+                    "which you do not have permission to assign. "
+                    "Ask an owner of the subscription to run these commands, "
+                    "and deploy again a few minutes later.\n" + "\n".join(ungranted)
                 )
             context.progress("waiting for the roles of the Backup vault")
             await asyncio.sleep(resource_manager.POLL_SECONDS)
@@ -184,7 +185,7 @@ class BackupVault:
         if state != RUNNING:
             found = await self._send("GET", self.instance_id)
             error = found["properties"].get("protectionErrorDetails") or {}
-            reason = error.get("message", "Azure names no reason.")
+            reason = error.get("message", "Azure gave no reason.")
             text = f"{self.instance_id} is in the state {state}: {reason}"
             raise resource_manager.RequestRefused(0, text)
 

@@ -24,7 +24,7 @@ from azure_swarm.providers.swarm.volumes.copies import Facts, list_suitable
 
 Specs = Mapping[str, ApiObject]
 """The role and labels of nodes by host (Engine API: NodeSpec)."""
-DISK = "the disk for volumes"
+DISK = "the data disk"
 """The name that represents the data disk in messages and in lists of host names."""
 RUN_ON_DISK = (
     "give the service 'mode: replicated' with one task that can run on the storageHost"
@@ -69,8 +69,8 @@ def refuse(
         setting = f"'allowDataLoss[{index}]' {shlex.quote(loss.data)}"
         command = hints.make_pulumi(f"config set --path {setting}")
         lines.append(
-            f'{loss.text}; to accept that, run "{command}", '
-            "and remove the setting afterwards."
+            f"{loss.text}. "
+            f'To accept this data loss, run "{command}", and remove the setting afterwards.'
         )
     if lines:
         raise kit.ResourceError("\n".join(lines))
@@ -103,8 +103,8 @@ def _describe_move(name: str, data: str, home: str, places: Sequence[str]) -> Lo
     if others := [place for place in places if place != home]:
         kind = described.partition(" ")[0]
         text += (
-            "but can only start on others after this change, "
-            f"such as '{others[0]}', where the {kind} is empty"
+            f"but can only start on other nodes after this change, such as '{others[0]}', "
+            f"where the {kind} is empty"
         )
     else:
         text += "where it cannot run after this change"
@@ -121,9 +121,9 @@ def _describe_copies(volume: str, holders: Sequence[str]) -> Loss:
     first, *others = holders
     return Loss(
         volume,
-        f"Volume '{volume}' has separate files on {' and on '.join(holders)}, and "
-        f"would go on with those on {first} alone (for those on {others[0]}, stop its "
-        f"services and run 'docker volume rm {volume}' on the other hosts)",
+        f"Volume '{volume}' has separate files on {' and on '.join(holders)}. "
+        f"Only the copy on {first} would be used (to use the copy on {others[0]}, stop the "
+        f"volume's services and run 'docker volume rm {volume}' on the other hosts)",
     )
 
 
@@ -136,8 +136,9 @@ def judge_swarm(name: str, spec: ApiObject) -> Iterator[Loss]:
         kind = described.partition(" ")[0]
         yield Loss(
             data,
-            f"Service '{name}' has {described} in another swarm than the one that "
-            f"it starts in after this change, where the {kind} is empty",
+            f"Service '{name}' has {described} in its current swarm. "
+            "After this change it would start in a different swarm, "
+            f"where the {kind} is empty",
         )
 
 
@@ -172,7 +173,7 @@ def judge_service(
     new_homes = list_new_homes(facts, name, spec)
     for home in new_homes:
         if home.is_volume and _is_newest_on_disk(facts, home.data):
-            advice = f" (to keep it, {home.advice})" if home.advice else ""
+            advice = f" (to keep the files, {home.advice})" if home.advice else ""
             yield Loss(
                 home.data,
                 f"Service '{name}' leaves the files of volume '{home.data}' behind on "
@@ -295,12 +296,14 @@ def judge_nodes(
             loss = _describe_move(spec["Name"], data, left[0], places)
             if data in moving:
                 remark = (
-                    " (it would move along after an 'up' in which that node answers "
-                    "and stays as it is)"
+                    " (to have the files moved, first run an 'up' in which that node is "
+                    "reachable and unchanged)"
                 )
                 loss = Loss(data, loss.text + remark)
             elif Service(spec).is_on_every_node:
-                remark = f" (to keep the files, first {RUN_ON_DISK}, in an update of its own)"
+                remark = (
+                    f" (to keep the files, first {RUN_ON_DISK}, in a separate update)"
+                )
                 loss = Loss(data, loss.text + remark)
             yield loss
 
@@ -392,9 +395,10 @@ def judge_disk(
         if silent := [source for source in sources if source in facts.silent]:
             yield Loss(
                 volume,
-                f"Volume '{volume}' cannot be copied to {DISK}, since its host "
-                f"'{silent[0]}' does not answer, so it goes on without those files "
-                "unless you bring the host back",
+                f"Volume '{volume}' cannot be copied to {DISK}, "
+                f"because its host '{silent[0]}' is unreachable. "
+                "Unless you bring the host back, services would continue without those "
+                "files",
             )
         elif len(sources) > 1:
             yield _describe_copies(volume, sources)

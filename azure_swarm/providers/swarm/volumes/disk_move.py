@@ -133,12 +133,12 @@ class DiskMove:
 
         if moving:
             self._context.info(
-                f"Stops while the disk with its volumes moves to {self._host}, "
-                f"on Azure for 1 to 4 minutes: {disk_services.name(moving)}."
+                f"These services stop while the data disk moves to {self._host}, "
+                f"which takes 1 to 4 minutes on Azure: {disk_services.name(moving)}."
             )
         if replaced:
             self._context.info(
-                "Stops before another service gets its volume: "
+                "These services stop before another service takes over their volume: "
                 f"{disk_services.name(replaced)}."
             )
 
@@ -244,10 +244,10 @@ class DiskMove:
             reason = await self._disk.explain_zone(self._inputs.get("zone", ""))
             if reason:
                 raise kit.ResourceError(
-                    f"Host '{self._host}' cannot have the volumes: {reason}, and a disk "
-                    "keeps its place. Leave the storageHost's zone as it was, or run "
-                    f"'{hints.current().make('backup')}' and begin a new stack with it "
-                    "as storageSource."
+                    f"Host '{self._host}' cannot attach the data disk: {reason}, "
+                    "and a disk cannot change its zone. Leave the storageHost's zone as it "
+                    f"was, or run '{hints.current().make('backup')}' and create a new "
+                    "stack with that backup as storageSource."
                 )
         self._refuse_foreign(facts)
         await self._refuse_full_disk(facts, copied, transfers)
@@ -284,9 +284,10 @@ class DiskMove:
         for volume in sorted(self._volumes):
             for host in facts.list_seen("foreign", volume):
                 text = (
-                    f"Volume '{volume}' has a driver or options of its own on {host}, "
-                    "so its files would not be on the disk for volumes; declare these "
-                    "in the compose file, or give the volume another name."
+                    f"Volume '{volume}' has a custom driver or options on {host}, "
+                    "so its files would not be on the data disk. "
+                    "Declare the driver and options in the compose file, "
+                    "or give the volume another name."
                 )
                 if not facts.list_followers(volume):
                     raise kit.ResourceError(text)
@@ -349,7 +350,7 @@ class DiskMove:
         # label is set only after success.
         is_proven = is_there and host in await self._list_labelled()
         if not is_proven and not await self._disk.is_attached(wanted):
-            self._context.progress(f"moving the disk to {host}")
+            self._context.progress(f"moving the data disk to {host}")
             await self._label("")
             if present and not is_there:
                 await self._release(present)
@@ -392,8 +393,8 @@ class DiskMove:
         is_ours = host_names.matches_any(logical_name, logical_names)
         if not is_in_group or not is_ours:
             raise kit.ResourceError(
-                "The disk must be free, or on a host of the swarm; "
-                f"it is attached to {machine_id}."
+                "The data disk must be detached, or attached to a host of the swarm, "
+                f"but it is attached to {machine_id}."
             )
 
         try:
@@ -402,7 +403,7 @@ class DiskMove:
             nodes = await self._client.request("GET", "/nodes")
             if any(constraints.is_ready(node) for node in _list_named(nodes, host)):
                 raise
-            self._context.progress(f"stopping {host}, which does not answer")
+            self._context.progress(f"stopping {host}, which does not respond")
             if not self._may_force:
                 await self._disk.fence(machine_id)
             await self._disk.seize(machine_id)
@@ -412,7 +413,7 @@ class DiskMove:
     async def _unmount(self, host: str) -> None:
         """Wait until no container of a host uses the disk, and unmount it."""
         on_host = HostDisk(self._client, host)
-        what = f"the containers on {host} that use its volumes to end"
+        what = f"the containers on {host} that use the data disk to stop"
         seconds = self._context.timeout or disk_services.STOP_SECONDS
         waiter = waiting.Waiter(what, seconds)
         while users := await on_host.list_users():
@@ -447,7 +448,7 @@ class DiskMove:
             # readable until now. The plan has already checked unreachable hosts.
             facts = dataclasses.replace(await self._gather(), silent=frozenset())
             await self._check(facts, data_loss.ignore)
-            self._context.progress(f"putting {', '.join(volumes)} on the disk")
+            self._context.progress(f"moving {', '.join(volumes)} to the data disk")
             former = await HostDisk(self._client, host).take(volumes)
             for volume in volumes:
                 del uncopied[volume]
@@ -468,8 +469,8 @@ class DiskMove:
 
     def _tell_kept(self, volume: str, place: str, kept: str) -> None:
         self._context.warn(
-            f"Volume '{volume}' goes on without the files that were on {place}; "
-            f"they stay there, in '{kept}'."
+            f"Volume '{volume}' no longer includes the files that were on {place}. "
+            f"They are kept there, in '{kept}'."
         )
 
     async def _label(self, host: str) -> None:

@@ -70,7 +70,9 @@ async def pull(
                 registry_auth=by_server.get(names.get_registry(image)),
             )
         except kit.ResourceError as error:
-            context.info(f"{host} pulls {image} when its service starts. {error}")
+            context.info(
+                f"{host} will pull {image} later, when its service starts. {error}"
+            )
 
 
 async def stop(
@@ -123,7 +125,7 @@ async def stop(
         left = _list_placed(meant, nodes)
         if not left:
             return
-        await waiter.pause(f"{len(left)} that run")
+        await waiter.pause(f"{len(left)} still running")
 
 
 def _pin_to_data(facts: copies.Facts, spec: dict[str, Any]) -> None:
@@ -164,8 +166,8 @@ def refuse_strangers(
     ours = tuple(f"{service['Spec']['Name']}." for service in services)
     if strangers := [found for found in containers if not found.startswith(ours)]:
         raise kit.ResourceError(
-            "The volumes cannot change while other containers use them; "
-            f"remove {', '.join(strangers)} on host '{host}' first."
+            "The volumes cannot change while other containers use them. "
+            f"Remove {', '.join(strangers)} on host '{host}' first."
         )
 
 
@@ -192,8 +194,8 @@ async def _wait_for_job(
         if not automation.find_schedule(job["Spec"]):
             raise
         context.warn(
-            f"Job '{name([job])}' still runs; it is stopped, "
-            "and starts again when the disk has moved."
+            f"Job '{name([job])}' is still running. "
+            "It is stopped now, and starts again when the data disk has moved."
         )
 
 
@@ -236,7 +238,7 @@ async def start(
     waiter = waiting.Waiter("the services to run again", seconds)
     try:
         while missing := [item for item in paused if not await is_back(client, item)]:
-            await waiter.pause(f"not yet: {name(missing)}")
+            await waiter.pause(f"not running: {name(missing)}")
     except waiting.DeadlineReached as error:
         # Only warn, because a later step of this `up` may fix the services.
         context.warn(str(error))

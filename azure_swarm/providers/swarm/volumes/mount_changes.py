@@ -183,8 +183,9 @@ def _find_obstacle(
                 "may hold an outdated or interrupted copy."
             )
         return (
-            f"Volume '{volume}' has or receives other files.{remark} Keep the current mount, or "
-            "use a new volume name, to which 'up' copies the files"
+            f"Volume '{volume}' already contains other files, "
+            f"or is the target of another copy.{remark} Keep the current mount, "
+            "or use a new volume name, to which 'up' copies the files"
         )
     for service in _list_others(facts, transfer):
         name = Service(service).name

@@ -148,8 +148,8 @@ async def _judge(
     for host in sorted(facts.silent):
         if followed and host_names.matches_any(host, client.planned_hosts):
             raise kit.ResourceError(
-                f"Volume '{followed[0]}' cannot leave the disk for volumes while host "
-                f"'{host}' does not answer; bring that back, or replace it."
+                f"Volume '{followed[0]}' cannot leave the data disk while host '{host}' is "
+                "unreachable. Bring the host back, or replace it."
             )
     return facts, new
 
@@ -303,8 +303,8 @@ async def find_drift(
     host = await _find_new_pin(client, service_id, spec)
     if host:
         context.info(
-            f"Service '{live['Name']}' is pinned to {host}, which has its data; "
-            "no task restarts for that."
+            f"Service '{live['Name']}' is pinned to {host}, which stores its data. "
+            "This does not restart any task."
         )
     return host is not None
 

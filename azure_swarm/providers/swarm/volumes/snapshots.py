@@ -167,10 +167,10 @@ class Precaution:
                 )
             except kit.ResourceError as error:
                 context.warn(
-                    f"The update goes on without a snapshot of the volumes. {error}"
+                    f"The update continues without a snapshot of the volumes. {error}"
                 )
             else:
                 context.info(
-                    f"Snapshot {snapshot.name} has the volumes "
-                    "as they were before this update."
+                    f"Snapshot {snapshot.name} contains the volumes as they were before "
+                    "this update."
                 )

@@ -8,5 +8,5 @@ services:
       resources: {reservations: {cpus: "1"}}
       placement: {constraints: [node.role == worker]}
 refusal: >-
-  ComposeStack 'shop': service 'web' has room for 2 of 3 tasks: manager-0: role is not 'worker'; worker-0, worker-1:
-  takes 1 (processors).
+  ComposeStack 'shop': service 'web' can schedule only 2 of 3 tasks: manager-0: role is not 'worker'; worker-0, worker-1:
+  takes 1 (vCPUs).

@@ -3,4 +3,4 @@ services:
   agent: {image: agent, deploy: {mode: global, placement: {constraints: [node.labels.gpu == yes]}}}
 refusal: ""
 warnings:
-  - "ComposeStack 'shop': service 'agent' runs nowhere: no node satisfies its placement constraints."
+  - "ComposeStack 'shop': service 'agent' cannot run on any node: no node satisfies its placement constraints."

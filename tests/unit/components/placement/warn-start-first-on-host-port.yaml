@@ -16,7 +16,7 @@ refusal: ""
 warnings:
   - >-
     ComposeStack 'shop': service 'edge' publishes port 80 on every node, so a start-first update would wait forever for
-    a free one; use 'order: stop-first'.
+    a free port. Use 'order: stop-first'.
   - >-
     ComposeStack 'shop': service 'full' publishes port 82 on every node, so a start-first update would wait forever for
-    a free one; use 'order: stop-first'.
+    a free port. Use 'order: stop-first'.

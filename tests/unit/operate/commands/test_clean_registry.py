@@ -308,7 +308,11 @@ def test_without_a_registry_there_is_nothing_to_clean():
 
 @pytest.mark.parametrize(
     ("status", "said"),
-    [(401, "refuses the login for"), (429, "answers 429 about"), (503, "answers 503")],
+    [
+        (401, "refuses the login for"),
+        (429, "returned HTTP 429 for"),
+        (503, "returned HTTP 503"),
+    ],
 )
 def test_a_registry_that_refuses_is_one_sentence(registry, monkeypatch, status, said):
     monkeypatch.setattr(time, "sleep", lambda _seconds: None)

@@ -160,7 +160,7 @@ def test_a_long_run_of_a_scheduled_job_is_named_and_does_not_keep_its_host():
     names = _restart(machines, "worker-0", lines.append)
 
     assert (names, _list_leftovers(machines)) == (["worker-0"], [])
-    assert "Job 'shop_cleanup' still runs on 'worker-0'" in "\n".join(lines)
+    assert "Job 'shop_cleanup' is still running on 'worker-0'" in "\n".join(lines)
 
 
 def test_a_named_host_is_restarted_even_if_it_needs_none(machines):
@@ -174,10 +174,10 @@ def test_a_host_is_drained_before_it_restarts(machines):
 
     steps = [line.partition("worker-0: ")[2].partition(" node-")[0] for line in log]
     assert steps == [
-        "waiting for the other nodes to serve",
+        "waiting for the other nodes to serve traffic",
         "stop traffic",
         "set availability pause",
-        "waiting for the last requests",
+        "waiting for in-flight requests",
         "evacuate for now",
         "moving shop_web",
         "evacuate global services",
@@ -190,7 +190,7 @@ def test_a_host_is_drained_before_it_restarts(machines):
         "resume traffic",
         "set availability active",
         "release services",
-        "waiting for every node to serve",
+        "waiting for every node to serve traffic",
         "end restart",
         "serves again",
     ]
@@ -241,7 +241,7 @@ def test_a_missing_manager_is_noticed_before_any_host_is_drained(machines):
     machines.restart("manager-2")
 
     with pytest.raises(
-        kit.ResourceError, match="manager-2 is missing; bring it back first"
+        kit.ResourceError, match=r"manager-2 is missing\. Bring it back first"
     ):
         _restart(machines)
 
@@ -340,7 +340,7 @@ def test_no_manager_is_restarted_while_another_is_locked(machines):
     machines.restart("manager-2")
 
     with pytest.raises(
-        kit.ResourceError, match="manager-2 is missing; bring it back first"
+        kit.ResourceError, match=r"manager-2 is missing\. Bring it back first"
     ):
         _restart(machines)
 

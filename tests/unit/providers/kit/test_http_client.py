@@ -37,6 +37,6 @@ def test_an_answer_counts_although_the_server_has_not_read_the_whole_request(tmp
 @pytest.mark.parametrize("answer", [_ANSWER[:-2], b""])
 def test_half_an_answer_is_an_error(tmp_path, answer):
     with pytest.raises(
-        ConnectionError, match="the connection ended before the answer did"
+        ConnectionError, match="the connection closed before the response was complete"
     ):
         _send(tmp_path / "socket", answer)

@@ -9,8 +9,8 @@ from tests.doubles import swarm_provider
 
 _UPDATE = {"addressBook": kit.Change(kit.ChangeKind.UPDATE)}
 _UNKNOWN = (
-    "Manager 'manager-0' is locked and its key is unknown; "
-    "unlock it with 'docker swarm unlock', then run again."
+    "Manager 'manager-0' is locked and its key is unknown. "
+    "Unlock it with 'docker swarm unlock', then run the command again."
 )
 
 
@@ -113,8 +113,8 @@ def test_the_key_does_not_change_while_a_manager_is_missing(change):
 
     assert str(caught.value) == (
         "Waited 30 s for all managers to be reachable, "
-        "since one that misses a change of the unlock key stays locked; "
-        "last seen: without manager-2."
+        "because a manager that misses a change of the unlock key stays locked; last seen: "
+        "without manager-2."
     )
     assert provider.swarm.unlock_key == resource.state["unlockKey"]
 

@@ -90,7 +90,7 @@ class _Run:
 
     def _note(self, host):
         def progress(message):
-            if message == "waiting for the last requests":
+            if message == "waiting for in-flight requests":
                 self.moments.append((host, "starts"))
 
         return progress
@@ -186,8 +186,8 @@ def test_the_other_workers_stay_when_one_fails_to_leave(monkeypatch):
     assert [str(outcome) for outcome in run.outcomes] == [
         "A command on host 'worker-0' failed: no space left within 60 s",
         *(
-            f"Node '{host}' stays, since 'worker-0' failed to leave before it; "
-            "fix that node, then run again."
+            f"Node '{host}' was not removed, because 'worker-0' failed to leave before it. "
+            "Fix that node, then run the command again."
             for host in _OLD[1:]
         ),
     ]

@@ -53,10 +53,9 @@ def _running_on(provider, node_id):
         (
             "broken",
             "failed: the update is paused: update paused due to failure or early "
-            "termination of task task-0010; its "
-            "tasks say: task: non-zero exit (1)",
+            "termination of task task-0010; tasks report: task: non-zero exit (1)",
         ),
-        ("slow", "too slow: 1 of 2 tasks run the wanted spec, 1 outdated"),
+        ("slow", "too slow: 1 of 2 tasks are up to date, 1 outdated"),
     ],
 )
 def test_a_node_stays_while_its_tasks_have_no_successor(fault, reason):
@@ -66,9 +65,8 @@ def test_a_node_stays_while_its_tasks_have_no_successor(fault, reason):
         provider.delete(node)
 
     assert str(caught.value) == (
-        "Node 'worker-0' is not drained, since that would stop healthy tasks without "
-        "a replacement: service "
-        f"'shop_web' ({reason}); fix that, then run again."
+        "Node 'worker-0' was not drained, because that would stop healthy tasks without a "
+        f"replacement: service 'shop_web' ({reason}). Fix that, then run the command again."
     )
     assert _running_on(provider, node.id) == 1
     assert provider.names("worker") == ["worker-0", "worker-1"]
@@ -83,7 +81,8 @@ def test_a_service_that_cannot_start_elsewhere_returns_and_its_node_stays(fault)
     provider, node = _make(fault, **_ONE)
 
     with pytest.raises(
-        kit.ResourceError, match="is not drained, since that would stop healthy tasks"
+        kit.ResourceError,
+        match="was not drained, because that would stop healthy tasks",
     ):
         provider.delete(node)
 
@@ -147,9 +146,8 @@ def test_a_service_without_another_node_stays_until_the_drain_with_a_warning():
 
     assert provider.names("worker") == ["worker-1"]
     assert provider.warnings == [
-        "Service 'shop_web' has no other node than 'worker-0' for all of its tasks: "
-        "no suitable node (scheduling "
-        "constraints not satisfied on 3 nodes)."
+        "Service 'shop_web' cannot move all of its tasks from 'worker-0' to other nodes: "
+        "no suitable node (scheduling constraints not satisfied on 3 nodes)."
     ]
 
 
@@ -275,7 +273,7 @@ _FAILURES = [
     _task(f"bad-{number}", "other", "rejected", "No such image", "shutdown")
     for number in range(3)
 ]
-_ALONE = "0 of 1 tasks run the wanted spec, 1 outdated"
+_ALONE = "0 of 1 tasks are up to date, 1 outdated"
 
 
 @pytest.mark.parametrize(
@@ -293,17 +291,17 @@ _ALONE = "0 of 1 tasks run the wanted spec, 1 outdated"
         (
             _service(),
             [_GOOD, *_FAILURES],
-            Move(Outcome.FAILED, f"{_ALONE}; its tasks say: No such image"),
+            Move(Outcome.FAILED, f"{_ALONE}; tasks report: No such image"),
         ),
         (
             _service(),
             [_task("good", "leaving", wanted="shutdown"), *_FAILURES],
-            Move(Outcome.FAILED, f"{_ALONE}; its tasks say: No such image"),
+            Move(Outcome.FAILED, f"{_ALONE}; tasks report: No such image"),
         ),
         (
             _service(),
             [_task("restarted", "leaving"), *_FAILURES],
-            Move(Outcome.FAILED, f"{_ALONE}; its tasks say: No such image"),
+            Move(Outcome.FAILED, f"{_ALONE}; tasks report: No such image"),
         ),
         (
             _service(update="paused"),
@@ -441,9 +439,9 @@ def test_a_move_respects_the_update_delay():
     "error",
     [
         waiting.DeadlineReached(
-            "Waited 60 s for a manager that answers; last seen: nothing."
+            "Waited 60 s for a manager to respond; last seen: nothing."
         ),
-        NoManager("No manager of the swarm answers."),
+        NoManager("No manager of the swarm responds."),
         QuorumLost("The swarm has lost its quorum."),
         HostUnreachable("Host 'manager-0' cannot be reached over SSH: no answer."),
     ],
@@ -454,10 +452,10 @@ def test_a_move_survives_transient_errors(error):
 
 def test_a_lasting_error_becomes_the_reason():
     move = _wait(
-        1, every=10, error=NoManager("No manager of the swarm answers."), until=1000
+        1, every=10, error=NoManager("No manager of the swarm responds."), until=1000
     )
 
-    assert move == Move(Outcome.TOO_SLOW, "No manager of the swarm answers")
+    assert move == Move(Outcome.TOO_SLOW, "No manager of the swarm responds")
 
 
 def test_a_refused_request_ends_the_move():

@@ -102,7 +102,11 @@ def test_no_second_swarm_starts_beside_that_of_the_program(former, member):
     provider, context = _replace_manager(*former)
 
     with pytest.raises(
-        kit.ResourceError, match=f"since {member} has one without any wanted manager"
+        kit.ResourceError,
+        match=(
+            f": a swarm already runs on {member}, and none of the configured managers "
+            "belongs to it. Keep"
+        ),
     ):
         _start(provider, context)
 

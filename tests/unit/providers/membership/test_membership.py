@@ -328,10 +328,10 @@ def test_traffic_stops_before_tasks_move_and_waits_for_the_load_balancer():
     provider.delete(resource)
 
     assert provider.progress[:6] == [
-        "waiting for the other nodes to serve",
+        "waiting for the other nodes to serve traffic",
         "stop traffic",
         "set availability pause",
-        "waiting for the last requests",
+        "waiting for in-flight requests",
         f"evacuate {resource.id}",
         "moving web",
     ]

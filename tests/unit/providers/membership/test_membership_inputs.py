@@ -83,17 +83,18 @@ def test_a_swarm_starts_with_its_networks_and_its_port():
     [
         (
             {"subnetSize": 24},
-            "'subnetSize' must stay 22, since a swarm keeps what it started with; got 24.",
+            "'subnetSize' must stay 22, because it cannot be changed after the swarm is "
+            "created; got 24.",
         ),
         (
             {"defaultAddressPools": None},
             "'defaultAddressPools' must stay ['10.20.0.0/16'], "
-            "since a swarm keeps what it started with; "
-            "got ['10.0.0.0/8'].",
+            "because it cannot be changed after the swarm is created; got ['10.0.0.0/8'].",
         ),
         (
             {"dataPathPort": 4789},
-            "'dataPathPort' must stay 7777, since a swarm keeps what it started with; got 4789.",
+            "'dataPathPort' must stay 7777, because it cannot be changed after the swarm "
+            "is created; got 4789.",
         ),
     ],
 )
@@ -142,9 +143,9 @@ def test_a_living_member_is_not_removed_in_favour_of_a_host_with_its_name():
         provider.join("web.us")
 
     assert str(refused.value) == (
-        "Node 'web' at 10.0.0.11 is alive and is not removed; "
-        "if it is another machine than host 'web.us', give one of "
-        "them another hostname."
+        "Node 'web' at 10.0.0.11 is still running, so it was not removed. "
+        "If it is a different machine from host 'web.us', "
+        "give one of them a different hostname."
     )
     assert node["ID"] in provider.swarm.nodes
 

@@ -97,7 +97,8 @@ def test_a_manager_does_not_restart_while_another_is_missing():
         planner.plan_restart("manager-1", see("m1", reachable=False))
 
     assert str(caught.value) == (
-        "Manager 'manager-1' must not be restarted: manager-2 is missing; bring it back first."
+        "Manager 'manager-1' cannot be restarted while manager-2 is missing. "
+        "Bring it back first."
     )
 
 
@@ -113,8 +114,8 @@ def test_a_host_outside_the_swarm_is_refused(state):
         planner.plan_restart("worker-0", see("w0", state))
 
     assert str(caught.value) == (
-        "Host 'worker-0' must be a member of the swarm to be restarted in order; "
-        f"it is {state.value}."
+        "Host 'worker-0' must be a member of the swarm to be restarted gracefully, "
+        f"but it is {state.value}."
     )
 
 

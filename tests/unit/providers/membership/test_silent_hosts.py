@@ -101,9 +101,9 @@ def test_the_managers_empty_and_remove_a_host_without_ssh(host):
     assert len(running) == 3
     assert node.id not in [task["NodeID"] for task in running]
     assert provider.warnings == [
-        f"Host '{host}' does not answer over SSH, although the managers hear from it. "
-        "If it cannot be repaired or "
-        "emptied, stop its machine, then run again."
+        f"Host '{host}' does not respond over SSH, although the managers still receive its "
+        "heartbeats. "
+        "If it cannot be repaired or drained, stop its VM, then run the command again."
     ]
 
 

@@ -46,7 +46,7 @@ def test_a_node_leaves_in_order_when_a_manager_comes_back():
 
     assert node.id not in provider.swarm.nodes
     assert "set availability drain" in provider.progress
-    assert provider.progress[0] == "waiting for manager-0 to answer"
+    assert provider.progress[0] == "waiting for manager-0 to respond"
     assert provider.warnings == []
 
 
@@ -62,7 +62,7 @@ def test_a_node_whose_managers_are_gone_stops_its_traffic_before_it_leaves_by_fo
     assert provider.machines.times[1] - provider.machines.times[0] > _DRAIN_SECONDS
     assert provider.machines.all["worker-0"].state == "inactive"
     assert provider.warnings == [
-        "No manager of the swarm answers (manager-0), "
+        "No manager of the swarm responds (manager-0), "
         "so node 'worker-0' leaves by force once its traffic has stopped."
     ]
 
@@ -110,7 +110,7 @@ def test_a_node_leaves_by_force_even_if_its_traffic_goes_on(monkeypatch):
 
     assert provider.machines.changes == ["POST /swarm/leave"]
     assert provider.warnings[1] == (
-        "Node 'worker-0' leaves although requests may still arrive: "
+        "Node 'worker-0' is leaving although requests may still arrive: "
         "A command on host 'worker-0' failed within 60 s."
     )
 
@@ -124,9 +124,8 @@ def test_a_node_stays_in_the_state_while_neither_its_host_nor_a_manager_answers(
         provider.delete(node)
 
     assert str(caught.value) == (
-        "Node 'worker-0' may still be alive: neither its host nor a manager answers "
-        "(manager-0). If they are gone for "
-        "good, refresh with AZURE_SWARM_FORCE=1."
+        "Node 'worker-0' may still be alive: neither its host nor a manager responds "
+        "(manager-0). If they are permanently lost, refresh with AZURE_SWARM_FORCE=1."
     )
 
 
@@ -138,7 +137,9 @@ def test_a_worker_does_not_leave_by_force_if_its_managers_answered_before():
         provider.machines.all["manager-0"].booted_at = virtual_time.get_time() + 600
         await type_.delete(provider.context(), node.id, node.state)
 
-    with pytest.raises(kit.NoAnswer, match="cannot leave in order: no manager answers"):
+    with pytest.raises(
+        kit.NoAnswer, match="cannot leave gracefully: no manager responds"
+    ):
         provider.run("SwarmNode", lose_managers)
 
     assert provider.machines.all["worker-0"].state == "active"

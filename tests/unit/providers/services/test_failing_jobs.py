@@ -47,7 +47,7 @@ def test_the_run_ends_counts_as_failed_and_is_made_up_for(provider, mode, policy
     job = fail_job(provider, mode, policy)
 
     assert list_states(provider) == list_states(provider)
-    with pytest.raises(kit.InitializationFailed, match="was ended"):
+    with pytest.raises(kit.InitializationFailed, match="was stopped"):
         provider.read(job)
 
     provider.swarm.objects.faults.clear()

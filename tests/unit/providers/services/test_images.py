@@ -49,7 +49,9 @@ def test_a_new_service_gets_the_digest_of_its_tag():
     provider.foresee("Service", _service())
     service = provider.create("Service", _service())
 
-    assert provider.infos == ["Service 'shop_web' gets the image web:1@sha256:aa."] * 2
+    assert (
+        provider.infos == ["Service 'shop_web' will use the image web:1@sha256:aa."] * 2
+    )
     assert _list_images(provider) == ["web:1@sha256:aa"] * 2
     assert provider.find_drift(service) == {}
     assert provider.read(service) == service
@@ -67,7 +69,7 @@ def test_a_tag_that_has_moved_is_an_update_of_all_tasks():
 
     assert drift == _MOVED
     assert news == [
-        "Service 'shop_web' gets another image, since the tag has moved: "
+        "Service 'shop_web' will use a different image, since the tag has moved: "
         "web:1@sha256:aa -> web:1@sha256:cc."
     ]
     assert _list_images(provider) == ["web:1@sha256:cc"] * 2
@@ -81,23 +83,25 @@ def test_a_tag_that_has_moved_is_an_update_of_all_tasks():
             "web:1",
             "web:2",
             [
-                "Service 'shop_web' gets another image: web:1@sha256:aa -> web:2@sha256:bb."
+                "Service 'shop_web' will use a different image: "
+                "web:1@sha256:aa -> web:2@sha256:bb."
             ],
         ),
         (
             "web@sha256:cc",
             "web:1",
             [
-                "Service 'shop_web' gets another image: web@sha256:cc -> web:1@sha256:aa."
+                "Service 'shop_web' will use a different image: "
+                "web@sha256:cc -> web:1@sha256:aa."
             ],
         ),
         (
             "web:1",
             "web:3",
             [
-                "Service 'shop_web' gets the image web:3 without a digest, "
-                "so each node pulls what the tag means at "
-                "that moment. The registry's answer: manifest unknown: manifest unknown"
+                "Service 'shop_web' will use the image web:3 without a digest, "
+                "so nodes may pull different versions of the tag. "
+                "The registry lookup failed: manifest unknown: manifest unknown"
             ],
         ),
         ("web:1", "web:1", []),
@@ -212,7 +216,7 @@ def test_an_adopted_service_keeps_its_tasks_until_the_tag_moves():
         "Service 'shop_web' exists already and is adopted as it is; no task restarts."
     ]
     assert provider.warnings == [
-        "Service 'shop_web' gets another image, since the tag has moved: "
+        "Service 'shop_web' will use a different image, since the tag has moved: "
         "web:1@sha256:aa -> web:1@sha256:cc.",
         "Service 'shop_web' exists already and is adopted; its tasks restart. Changes:\n"
         "  TaskTemplate.ContainerSpec.Image: 'web:1@sha256:aa' -> 'web:1@sha256:cc'",

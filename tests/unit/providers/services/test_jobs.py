@@ -82,7 +82,7 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             [make_task("failed", error="exit 1")],
             [make_node()],
             Verdict.FAILED,
-            "0 of 1 tasks of the job are complete; its tasks say: exit 1",
+            "0 of 1 tasks of the job are complete; tasks report: exit 1",
             id="failed without restarts",
         ),
         pytest.param(
@@ -92,7 +92,7 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             [make_task("failed", error="exit 1"), make_task("starting")],
             [make_node()],
             Verdict.FAILED,
-            "0 of 1 tasks of the job are complete; its tasks say: exit 1",
+            "0 of 1 tasks of the job are complete; tasks report: exit 1",
             id="failed although it is restarted",
         ),
         pytest.param(
@@ -112,7 +112,7 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             [make_task("failed", error="x")] * 2,
             [make_node()],
             Verdict.FAILED,
-            "0 of 1 tasks of the job are complete; its tasks say: x",
+            "0 of 1 tasks of the job are complete; tasks report: x",
             id="no restart is left",
         ),
         pytest.param(
@@ -122,7 +122,7 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             [make_task("failed", error="x")],
             [make_node()],
             Verdict.PENDING,
-            "0 of 1 tasks of the job are complete; its tasks say: x",
+            "0 of 1 tasks of the job are complete; tasks report: x",
             id="a restart is left",
         ),
         pytest.param(
@@ -130,7 +130,7 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             [make_task("failed", error="x")] * 2,
             [make_node()],
             Verdict.PENDING,
-            "0 of 1 tasks of the job are complete; its tasks say: x",
+            "0 of 1 tasks of the job are complete; tasks report: x",
             id="two failures are still pending",
         ),
         pytest.param(
@@ -138,7 +138,7 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             [make_task("failed", error="x")] * 3,
             [make_node()],
             Verdict.PENDING,
-            "0 of 1 tasks of the job are complete; its tasks say: x",
+            "0 of 1 tasks of the job are complete; tasks report: x",
             id="an application that exits is restarted",
         ),
         pytest.param(
@@ -146,7 +146,7 @@ from tests.doubles.api_objects import make_node, make_service, make_task
             [*[make_task("failed", error="x")] * 9, make_task("complete", Slot=2)],
             [make_node()],
             Verdict.PENDING,
-            "1 of 2 tasks of the job are complete; its tasks say: x",
+            "1 of 2 tasks of the job are complete; tasks report: x",
             id="failures do not count after another slot completes",
         ),
         pytest.param(

@@ -187,8 +187,8 @@ def test_the_next_run_goes_on_once_the_registry_has_the_image(provider):
 @pytest.mark.parametrize(
     ("status", "words"),
     [
-        ({"State": "failed", "Err": "exit 1"}, "its tasks say: exit 1."),
-        ({"State": "complete"}, """write 'restart: "no"' or"""),
+        ({"State": "failed", "Err": "exit 1"}, "tasks report: exit 1."),
+        ({"State": "complete"}, """set 'restart: "no"' or"""),
     ],
 )
 def test_tasks_that_run_for_a_moment_fail_after_two_minutes(
@@ -209,5 +209,5 @@ def test_one_task_that_keeps_ending_fails_although_the_others_run(provider):
 
     error, seconds = _fail(_create, provider, _spec(Mode={"Global": {}}))
 
-    assert "tasks have kept ending for 120 s" in error
+    assert "tasks have been exiting repeatedly for 120 s" in error
     assert seconds < 140

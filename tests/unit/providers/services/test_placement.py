@@ -160,8 +160,8 @@ def test_own_platforms_that_no_node_has_fail_before_a_task_stops(x64):
         x64.update(service, **_service(_ARM, None, {"Platforms": _FOR_ARM}))
 
     assert str(caught.value) == (
-        "Service 'shop_web' asks for the platform linux/arm64, but its nodes are "
-        "linux/amd64; change or remove 'platform', or add such a node."
+        "Service 'shop_web' asks for the platform linux/arm64, "
+        "but its nodes are linux/amd64. Change or remove 'platform', or add such a node."
     )
     assert _list_tasks(x64) == tasks
 
@@ -175,8 +175,8 @@ def test_an_image_that_no_node_can_run_fails_at_once(x64, setting):
         x64.create("Service", _service(_ARM))
 
     assert str(caught.value).splitlines()[0] == (
-        "Service 'shop_web' failed: its nodes are linux/amd64, and cannot execute its "
-        "image; use one for that platform."
+        "Service 'shop_web' failed: its nodes are linux/amd64, "
+        "and cannot execute its image. Use an image built for that platform."
     )
     assert virtual_time.get_time() - start < 10
 
@@ -188,8 +188,8 @@ def test_an_image_runs_on_nodes_that_emulate_its_processor(x64):
 
     assert _list_hosts(x64) == ["manager-0"] * 2
     assert x64.warnings == [
-        "Service 'shop_web' has an image for linux/arm64, but its nodes are "
-        "linux/amd64, so it runs only if they emulate that."
+        "Service 'shop_web' has an image for linux/arm64, but its nodes are linux/amd64. "
+        "It runs only if the nodes emulate that platform."
     ]
 
 
@@ -225,9 +225,9 @@ def test_the_last_node_that_can_run_a_service_stays(mode):
         provider.delete(nodes["worker-arm"])
 
     assert str(caught.value).startswith(
-        "Node 'worker-arm' is not drained, since no other node has a platform of "
-        "service 'shop_web' (linux/arm64); use an image for the other nodes, "
-        "then run again."
+        "Node 'worker-arm' was not drained, because no other node has a platform that can "
+        "run service 'shop_web' (linux/arm64). "
+        "Use an image that supports the other nodes, then run the command again."
     )
     assert [task["ID"] for task in _list_tasks(provider)] == tasks
 
@@ -249,5 +249,5 @@ def test_an_image_for_another_node_does_not_take_a_service_from_its_volume(mixed
     service = mixed.update(service, **_service(_X64, Mounts=mounts, Env=["A=1"]))
     assert mixed.warnings == []
 
-    with pytest.raises(kit.ResourceError, match="can only start on others"):
+    with pytest.raises(kit.ResourceError, match="can only start on other nodes"):
         mixed.update(service, **_service(_ARM, Mounts=mounts))

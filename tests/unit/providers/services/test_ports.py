@@ -113,8 +113,7 @@ def test_the_port_of_another_program_is_refused(operation):
 
     assert str(caught.value) == (
         "Service 'shop_web' publishes port 80, which service 'other_web' of another "
-        "program has; remove that "
-        "service or choose another port."
+        "program already uses. Remove that service or choose another port."
     )
 
 
@@ -155,10 +154,8 @@ def test_a_preview_says_that_a_port_moves():
     provider.preview_update(api, spec=_spec(80))
 
     assert provider.warnings == [
-        "Port 80 moves from service 'shop_web' to 'shop_front', "
-        "and does not answer for some seconds.",
-        "Port 80 moves from service 'shop_web' to 'shop_api', "
-        "and does not answer for some seconds.",
+        "Port 80 moves from service 'shop_web' to 'shop_front', with a few seconds of downtime.",
+        "Port 80 moves from service 'shop_web' to 'shop_api', with a few seconds of downtime.",
     ]
 
 
@@ -287,8 +284,8 @@ def test_a_service_of_another_mode_is_replaced():
 
     assert provider.warnings == [
         "Service 'shop_web' is deleted and created again, "
-        "since swarm cannot change its mode from Replicated to "
-        "Global; it does not answer in between."
+        "because swarm cannot change its mode from Replicated to Global. "
+        "This causes downtime."
     ]
     assert list(provider.swarm.objects.stored["services"]) == [new.id]
     assert new.id != old.id

@@ -92,7 +92,8 @@ def test_a_number_outside_is_brought_to_the_nearest_bound(shop, replicas, bound)
 
     assert list(changed) == list(drift) == ["spec.Mode.Replicated.Replicas"]
     assert shop.provider.warnings == [
-        f"Service 'web' has {replicas} replicas, which is outside its range, so it gets {bound}."
+        f"Service 'web' has {replicas} replicas, which is outside its range, "
+        f"so it is scaled to {bound}."
     ]
     assert shop.replicas == bound
 
@@ -186,7 +187,9 @@ def test_tasks_that_fit_nowhere_cost_one_old_task_and_not_the_number(shop):
 def test_a_version_that_never_starts_fails_even_if_the_range_begins_with_0(shop):
     inputs = {"name": "other", "spec": _spec("broken@sha256:1", "0-5", 1)}
 
-    with pytest.raises(kit.InitializationFailed, match="tasks have kept ending"):
+    with pytest.raises(
+        kit.InitializationFailed, match="tasks have been exiting repeatedly"
+    ):
         shop.provider.create("Service", inputs)
 
 

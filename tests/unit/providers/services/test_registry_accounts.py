@@ -52,6 +52,6 @@ def test_a_preview_says_that_a_new_account_restarts_tasks_which_have_moved():
     provider.preview_update(service, registryAuth={**_ACCOUNT, "password": kit.UNKNOWN})
 
     assert provider.warnings == [
-        "Service 'web' gets another registry account, "
-        "so its tasks that have moved from a drained node restart."
+        "Service 'web' has new registry credentials. "
+        "This restarts any of its tasks that were moved from a drained node."
     ]

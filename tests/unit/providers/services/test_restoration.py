@@ -257,7 +257,7 @@ def test_a_service_that_never_worked_keeps_its_latest_spec(provider):
 @pytest.mark.parametrize(
     ("moment", "ending", "image"),
     [
-        ("0 of 2", "was interrupted before it was complete.", _BAD),
+        ("0 of 2", "was interrupted before it converged.", _BAD),
         ("restoring", "is unknown: the update was interrupted.", _GOOD),
     ],
 )

@@ -83,7 +83,7 @@ def test_an_up_starts_a_server_that_has_ended_well(provider, spec, seconds):
     server = provider.update(server)
 
     assert list(drift) == ["spec.TaskTemplate.ForceUpdate"]
-    assert "'shop_web' lacks a task" in provider.warnings[0]
+    assert "'shop_web' is missing a task" in provider.warnings[0]
     assert list_states(provider.machines) == ["complete", "running"]
     assert not provider.find_drift(server)
     assert not provider.diff(provider.read(server), spec=spec)

@@ -23,7 +23,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task()],
             [make_node()],
             Verdict.DONE,
-            "1 of 1 tasks run the wanted spec",
+            "1 of 1 tasks are up to date",
             id="done",
         ),
         pytest.param(
@@ -31,7 +31,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [],
             [make_node()],
             Verdict.DONE,
-            "0 of 0 tasks run the wanted spec",
+            "0 of 0 tasks are up to date",
             id="scaled to zero",
         ),
         pytest.param(
@@ -39,7 +39,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [],
             [make_node()],
             Verdict.PENDING,
-            "0 of 1 tasks run the wanted spec",
+            "0 of 1 tasks are up to date",
             id="one replica by default",
         ),
         pytest.param(
@@ -47,7 +47,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task()],
             [make_node()],
             Verdict.DONE,
-            "1 of 1 tasks run the wanted spec",
+            "1 of 1 tasks are up to date",
             id="one replica with an empty mode",
         ),
         pytest.param(
@@ -55,7 +55,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task()],
             [make_node()],
             Verdict.PENDING,
-            "1 of 2 tasks run the wanted spec",
+            "1 of 2 tasks are up to date",
             id="too few tasks",
         ),
         pytest.param(
@@ -63,7 +63,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task(), make_task(Slot=2)],
             [make_node()],
             Verdict.PENDING,
-            "2 of 1 tasks run the wanted spec",
+            "2 of 1 tasks are up to date",
             id="too many tasks",
         ),
         pytest.param(
@@ -71,7 +71,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task(), make_task(**_OLD)],
             [make_node()],
             Verdict.PENDING,
-            "1 of 1 tasks run the wanted spec, 1 outdated",
+            "1 of 1 tasks are up to date, 1 outdated",
             id="an old task still runs",
         ),
         pytest.param(
@@ -79,7 +79,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task(), make_task(DesiredState="shutdown")],
             [make_node()],
             Verdict.PENDING,
-            "1 of 1 tasks run the wanted spec, 1 outdated",
+            "1 of 1 tasks are up to date, 1 outdated",
             id="a task that should stop still runs",
         ),
         pytest.param(
@@ -87,7 +87,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task(), make_task("starting"), make_task("shutdown", **_OLD)],
             [make_node()],
             Verdict.DONE,
-            "1 of 1 tasks run the wanted spec",
+            "1 of 1 tasks are up to date",
             id="starting and stopped tasks do not count",
         ),
         pytest.param(
@@ -95,7 +95,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task(), make_task(NodeID="n2", **_OLD), make_task(NodeID="n3")],
             [make_node(), make_node("n2", state="down")],
             Verdict.DONE,
-            "1 of 1 tasks run the wanted spec",
+            "1 of 1 tasks are up to date",
             id="tasks on dead and removed nodes do not count",
         ),
         pytest.param(
@@ -103,7 +103,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task()],
             [make_node()],
             Verdict.PENDING,
-            "1 of 1 tasks run the wanted spec",
+            "1 of 1 tasks are up to date",
             id="an unfinished update is pending",
         ),
         pytest.param(
@@ -111,7 +111,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task()],
             [make_node()],
             Verdict.DONE,
-            "1 of 1 tasks run the wanted spec",
+            "1 of 1 tasks are up to date",
             id="a completed update is done",
         ),
         pytest.param(
@@ -124,7 +124,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task(error="exit 1")],
             [make_node()],
             Verdict.FAILED,
-            "the update is paused: update paused due to failure; its tasks say: exit 1",
+            "the update is paused: update paused due to failure; tasks report: exit 1",
             id="paused",
         ),
         pytest.param(
@@ -156,7 +156,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task("failed", error="exit 1", UpdatedAt=str(at)) for at in range(3)],
             [make_node()],
             Verdict.PENDING,
-            "0 of 1 tasks run the wanted spec; its tasks say: exit 1",
+            "0 of 1 tasks are up to date; tasks report: exit 1",
             id="an application that exits is restarted",
         ),
         pytest.param(
@@ -164,7 +164,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_restarted("failed", _TWICE, error="exit 1")] * 2,
             [make_node()],
             Verdict.PENDING,
-            "0 of 1 tasks run the wanted spec; its tasks say: exit 1",
+            "0 of 1 tasks are up to date; tasks report: exit 1",
             id="an attempt is left",
         ),
         pytest.param(
@@ -175,7 +175,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             ],
             [make_node()],
             Verdict.FAILED,
-            "1 of 2 tasks run the wanted spec; its tasks say: exit 1",
+            "1 of 2 tasks are up to date; tasks report: exit 1",
             id="no attempt is left for one of two tasks",
         ),
         pytest.param(
@@ -183,7 +183,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_restarted("failed", _NEVER, error="exit 1")],
             [make_node()],
             Verdict.FAILED,
-            "0 of 1 tasks run the wanted spec; its tasks say: exit 1",
+            "0 of 1 tasks are up to date; tasks report: exit 1",
             id="a task that is never restarted fails",
         ),
         pytest.param(
@@ -191,7 +191,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_restarted("complete", _NEVER)],
             [make_node()],
             Verdict.DONE,
-            "0 of 1 tasks run the wanted spec, 1 complete",
+            "0 of 1 tasks are up to date, 1 complete",
             id="a task that is never restarted completes",
         ),
         pytest.param(
@@ -202,7 +202,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             ],
             [make_node()],
             Verdict.DONE,
-            "0 of 1 tasks run the wanted spec, 1 complete",
+            "0 of 1 tasks are up to date, 1 complete",
             id="a task that is restarted on failure completes",
         ),
         pytest.param(
@@ -210,7 +210,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task("complete")],
             [make_node()],
             Verdict.PENDING,
-            "0 of 1 tasks run the wanted spec",
+            "0 of 1 tasks are up to date",
             id="a task that is always restarted must not complete",
         ),
         pytest.param(
@@ -218,7 +218,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task("rejected", error="No such image", Slot=None)] * 3,
             [make_node()],
             Verdict.FAILED,
-            "0 of 1 tasks run the wanted spec; its tasks say: No such image",
+            "0 of 1 tasks are up to date; tasks report: No such image",
             id="a node rejects three tasks",
         ),
         pytest.param(
@@ -226,7 +226,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task("failed", error="a"), make_task("failed", error="b")],
             [make_node()],
             Verdict.PENDING,
-            "0 of 1 tasks run the wanted spec; its tasks say: a; b",
+            "0 of 1 tasks are up to date; tasks report: a; b",
             id="two failures are still pending",
         ),
         pytest.param(
@@ -238,7 +238,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             ],
             [make_node()],
             Verdict.PENDING,
-            "0 of 2 tasks run the wanted spec",
+            "0 of 2 tasks are up to date",
             id="failures of different slots are still pending",
         ),
         pytest.param(
@@ -246,7 +246,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task(Slot=2), *[make_task("failed", error="x")] * 3],
             [make_node()],
             Verdict.PENDING,
-            "1 of 2 tasks run the wanted spec; its tasks say: x",
+            "1 of 2 tasks are up to date; tasks report: x",
             id="failures do not count while another task runs",
         ),
         pytest.param(
@@ -254,7 +254,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task("failed", error="x", **_OLD)] * 3,
             [make_node()],
             Verdict.PENDING,
-            "0 of 1 tasks run the wanted spec; its tasks say: x",
+            "0 of 1 tasks are up to date; tasks report: x",
             id="failures of the old spec do not count",
         ),
         pytest.param(
@@ -264,7 +264,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task()],
             [make_node()],
             Verdict.PENDING,
-            "0 of 1 tasks run the wanted spec, 1 outdated",
+            "0 of 1 tasks are up to date, 1 outdated",
             id="a task runs on a node that no longer satisfies the placement",
         ),
         pytest.param(
@@ -274,7 +274,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task()],
             [make_node(Labels={"disk": "ssd"})],
             Verdict.DONE,
-            "1 of 1 tasks run the wanted spec",
+            "1 of 1 tasks are up to date",
             id="a task runs on a node that satisfies the placement",
         ),
         pytest.param(
@@ -287,7 +287,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
                 make_node("n4", availability="drain"),
             ],
             Verdict.PENDING,
-            "1 of 2 tasks run the wanted spec",
+            "1 of 2 tasks are up to date",
             id="global: one task per active node",
         ),
         pytest.param(
@@ -295,7 +295,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [make_task(), make_task(NodeID="n2", **_OLD)],
             [make_node(), make_node("n2", availability="pause")],
             Verdict.DONE,
-            "1 of 1 tasks run the wanted spec",
+            "1 of 1 tasks are up to date",
             id="global: a paused node keeps its outdated task",
         ),
         pytest.param(
@@ -306,7 +306,7 @@ _ON_FAILURE = {"Condition": "on-failure"}
             [],
             [make_node()],
             Verdict.DONE,
-            "0 of 0 tasks run the wanted spec",
+            "0 of 0 tasks are up to date",
             id="global: only nodes that satisfy the constraints count",
         ),
     ],
@@ -325,7 +325,7 @@ def test_the_latest_three_distinct_errors_are_quoted():
 
     text = rollout_status.judge(make_service(), tasks, [make_node()]).text
 
-    assert text.endswith("; its tasks say: a; d; c")
+    assert text.endswith("; tasks report: a; d; c")
 
 
 def test_a_task_of_an_earlier_update_does_not_explain_a_rollback():

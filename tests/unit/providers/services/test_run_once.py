@@ -119,7 +119,7 @@ def test_what_runs_on_each_new_host_gets_another_account_and_runs_again(provider
     assert provider.swarm.objects.accounts[once.id] == new
     assert _count(provider, "complete") == 4
     assert provider.warnings == [
-        "Service 'shop_once' runs again on every host, since new hosts need its new "
-        "registry account."
+        "Service 'shop_once' runs again on every host, "
+        "because new hosts need its new registry credentials."
     ]
     assert provider.read(once) == once

@@ -97,7 +97,9 @@ def test_a_change_ends_a_run_and_the_preview_says_so(provider):
     (warning,) = provider.warnings
     provider.update(job, spec=_spec("sleep 1"))
 
-    assert warning.startswith("Job 'shop_job' is running, and a change ends this run")
+    assert warning.startswith(
+        "Job 'shop_job' is running, and changing the job aborts this run"
+    )
     assert _list_states(provider) == ["shutdown"]
 
 
@@ -118,7 +120,8 @@ def test_a_long_run_does_not_keep_its_host(provider, worker):
 
     assert worker.id not in provider.swarm.nodes
     assert provider.warnings == [
-        "Job 'shop_job' still runs on 'worker-0'; this run ends if the host leaves or restarts."
+        "Job 'shop_job' is still running on 'worker-0'. "
+        "This run is aborted if the host leaves or restarts."
     ]
 
 
@@ -130,5 +133,5 @@ def test_a_preview_warns_of_swarm_cronjob_and_of_the_new_mode(provider):
     provider.foresee("Service", {"name": "shop_job", "spec": _spec()})
 
     rival, mode = provider.warnings
-    assert "remove service 'cron'" in rival
+    assert "Remove service 'cron'" in rival
     assert "deleted and created again" in mode

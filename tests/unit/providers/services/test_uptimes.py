@@ -81,7 +81,7 @@ def test_an_application_may_exit_until_its_database_answers():
 
     assert len(_running(provider)) == 2
     assert (
-        "0 of 2 tasks run the wanted spec; its tasks say: task: non-zero exit (1)"
+        "0 of 2 tasks are up to date; tasks report: task: non-zero exit (1)"
         in provider.progress
     )
 

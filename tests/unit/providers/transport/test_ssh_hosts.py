@@ -171,7 +171,7 @@ def test_an_answer_that_is_cut_off_is_an_unreachable_engine(server):
 
     with pytest.raises(
         HostUnreachable,
-        match="does not answer: the connection ended before the answer did",
+        match="does not answer: the connection closed before the response was complete",
     ):
         _run(server, use)
 

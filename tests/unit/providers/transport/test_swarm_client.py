@@ -115,13 +115,12 @@ def _lose_quorum():
 
 LOST = (
     "The swarm has lost its quorum (manager-0: cannot be reached, manager-1: "
-    "cannot be reached, manager-2: no leader): "
-    "tasks keep running, but nothing can be changed. Bring another manager back; "
-    "if they are gone for good, run "
-    "'docker swarm init --force-new-cluster --advertise-addr 10.0.0.12 > /dev/null' "
-    "on manager-2, then refresh and up. "
-    "azure-swarm's docs/troubleshooting.md says what to do with autolock, "
-    "which refuses that command."
+    "cannot be reached, manager-2: no leader). "
+    "Tasks keep running, but nothing can be changed. Bring another manager back. "
+    "If the other managers are permanently lost, run 'docker swarm init "
+    "--force-new-cluster --advertise-addr 10.0.0.12 > /dev/null' on manager-2, "
+    "then run 'refresh' and 'up'. With autolock, Docker refuses that command, "
+    "and 'azure-swarm doctor' prints the alternative."
 )
 
 
@@ -237,7 +236,9 @@ def test_the_error_names_the_state_of_each_manager():
         _use(machines, ["manager-0", "manager-1"], lambda client: client.manager())
 
     states, cause = (
-        str(caught.value).removeprefix("No manager of the swarm answers (").split("): ")
+        str(caught.value)
+        .removeprefix("No manager of the swarm responds (")
+        .split("): ")
     )
     assert sorted(states.split(", ")) == [
         "manager-0: inactive",
@@ -252,7 +253,9 @@ def test_the_error_has_no_cause_for_managers_that_answer():
     with pytest.raises(NoManager) as caught:
         _use(machines, ["manager-0"], lambda client: client.manager())
 
-    assert str(caught.value) == "No manager of the swarm answers (manager-0: inactive)."
+    assert (
+        str(caught.value) == "No manager of the swarm responds (manager-0: inactive)."
+    )
 
 
 def test_a_refused_request_is_not_repeated():
@@ -411,10 +414,10 @@ def test_the_error_has_the_cause_for_each_manager():
     with pytest.raises(NoManager) as caught:
         _use(provider.machines, provider.managers, lambda client: client.manager())
 
-    assert str(caught.value).startswith("No manager of the swarm answers (manager-")
+    assert str(caught.value).startswith("No manager of the swarm responds (manager-")
     assert sorted(str(caught.value).partition("): ")[2].rstrip(".").split("; ")) == [
         "Host 'manager-1' cannot be reached over SSH: no answer",
-        "the engine of 'manager-0' answers: disk full",
+        "the engine of 'manager-0' reports: disk full",
     ]
 
 

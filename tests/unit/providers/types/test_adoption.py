@@ -287,8 +287,8 @@ class TestNetworks:
 
         assert str(caught.value) == (
             "Network 'shop_back' needs the subnet 10.7.0.0/24, "
-            "which network 'shop_back' uses; the new network "
-            "is created before the old one is deleted, so choose another subnet."
+            "which network 'shop_back' uses. The new network is created before the old one "
+            "is deleted, so choose another subnet."
         )
 
 
@@ -510,6 +510,9 @@ class TestJobs:
             provider.create("Service", {"name": "shop_job", "spec": spec})
 
         assert str(caught.value) == (
-            "Service 'shop_job' failed: 0 of 1 tasks of the job are complete; its tasks say: "
-            "task: non-zero exit (1).\nIts log ends with:\n  migrating\n  no such table"
+            "Service 'shop_job' failed: 0 of 1 tasks of the job are complete; "
+            "tasks report: task: non-zero exit (1).\n"
+            "Its log ends with:\n"
+            "  migrating\n"
+            "  no such table"
         )

@@ -40,8 +40,8 @@ def test_a_host_that_never_answers_fails_after_the_users_own_timeout():
         provider.create("HostReady", {"host": "host-0"}, timeout=30)
 
     assert str(caught.value) == (
-        "Waited 30 s for host 'host-0' to answer over SSH; "
-        "last seen: Host 'host-0' cannot be reached over SSH: no answer."
+        "Waited 30 s for host 'host-0' to respond over SSH; last seen: "
+        "Host 'host-0' cannot be reached over SSH: no answer."
     )
 
 
@@ -193,7 +193,7 @@ def test_another_machine_of_the_same_name_is_waited_for_although_its_engine_answ
     host = provider.create("HostReady", {"host": "host-0"})
     provider.machines.boot("host-0")
 
-    with pytest.raises(kit.InitializationFailed, match="another machine") as caught:
+    with pytest.raises(kit.InitializationFailed, match="a different machine") as caught:
         provider.read(host)
 
     assert caught.value.outputs == host.state
@@ -230,11 +230,10 @@ def test_an_update_fails_if_no_host_answers_by_the_new_access(before):
 
     assert found == {"access": kit.Change(kit.ChangeKind.UPDATE)}
     assert str(caught.value) == (
-        "Waited 180 s for a host to answer by the new access, 'ssh -W %h:%p gaet'; "
-        "last seen: Host 'manager-0' cannot "
-        "be reached over SSH: no answer. The old way to the hosts stays: "
-        "correct 'access' or 'proxyCommand', or set it "
-        "back, then run 'up' again."
+        "Waited 180 s for a host to respond through the new access method 'ssh -W %h:%p "
+        "gaet'; last seen: Host 'manager-0' cannot be reached over SSH: no answer. "
+        "The previous access method is kept. "
+        "Correct or revert 'access' or 'proxyCommand', then run 'up' again."
     )
 
 

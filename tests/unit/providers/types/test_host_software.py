@@ -159,7 +159,8 @@ def test_a_preview_names_what_changes(host):
 
     assert host.commands == []
     assert host.lines == [
-        "hostConfig, in place: writes /etc/agent; takes out /etc/gone; installs git=2",
-        "hostConfig no longer has jq, but no package is removed from a running host. "
-        "Use apt-get there, or replace the host.",
+        "hostConfig is applied to the running host: writes /etc/agent; removes /etc/gone; "
+        "installs git=2",
+        "hostConfig no longer lists jq, but packages are not removed from a running host. "
+        "Use apt-get on the host, or replace the host.",
     ]

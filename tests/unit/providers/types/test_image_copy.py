@@ -129,7 +129,7 @@ def test_a_copy_continues_where_an_error_ended_it(source, target, waits):
     layer = source.blobs.pop(("shop/web", hash_content(WEB)))
     with pytest.raises(
         kit.ResourceError,
-        match=r"^Registry 127\..* answers 404 about shop/web: not found\.$",
+        match=r"^Registry 127\..* returned HTTP 404 for shop/web: not found\.$",
     ):
         copy(make_inputs(source, target, digest))
     before = len(target.sent)
@@ -142,7 +142,7 @@ def test_a_copy_continues_where_an_error_ended_it(source, target, waits):
 
 
 @pytest.mark.parametrize(
-    ("status", "said"), [(403, "refuses the login for"), (429, "answers 429 about")]
+    ("status", "said"), [(403, "refuses the login for"), (429, "returned HTTP 429 for")]
 )
 def test_a_refusal_is_one_sentence(source, target, waits, status, said):
     digest = source.add_image("shop/web", WEB)
@@ -177,7 +177,7 @@ def test_a_missing_image_and_a_silent_registry_are_named(source, target, waits):
     inputs["login"]["serveraddress"] = "127.0.0.1:1"
 
     with pytest.raises(
-        kit.ResourceError, match=r"^Registry 127.0.0.1:1 does not answer: .*refused\.$"
+        kit.ResourceError, match=r"^Registry 127.0.0.1:1 does not respond: .*refused\.$"
     ):
         copy(inputs)
 
@@ -287,7 +287,7 @@ def test_the_preview_says_what_a_tag_means_and_when_it_has_moved(source, target)
 
     assert (first["digest"], second["digest"]) == (digest, moved)
     assert (before, list(after)) == ({}, ["source"])
-    assert said[0] == f"The tag of {inputs['source']} means {digest}."
+    assert said[0] == f"The tag of {inputs['source']} resolves to {digest}."
     assert warned == [f"The tag of {inputs['source']} has moved: {digest} -> {moved}."]
 
 
@@ -383,7 +383,8 @@ def test_a_download_that_always_breaks_off_names_the_source(source, target, wait
         copy(make_inputs(source, target, digest))
 
     assert (
-        str(caught.value) == f"Registry {source.address} breaks off sending shop/web."
+        str(caught.value)
+        == f"Registry {source.address} closed the connection while sending shop/web."
     )
 
 
@@ -428,7 +429,7 @@ def test_a_page_in_place_of_a_manifest_is_one_sentence(source, target):
     page = Manifest("text/html", b"<html>")
     source.manifests["shop/web", page.digest] = page
 
-    with pytest.raises(kit.ResourceError, match=r"schema 2; got text/html\.$"):
+    with pytest.raises(kit.ResourceError, match=r"schema 2 manifest; got text/html\.$"):
         copy(make_inputs(source, target, page.digest))
 
 
@@ -437,7 +438,7 @@ def test_a_missing_token_server_does_not_mean_that_the_copy_is_gone(source, targ
     state = {**inputs, "digest": copy(inputs)}
     target.token_status = 404
 
-    with pytest.raises(kit.ResourceError, match="answers 404"):
+    with pytest.raises(kit.ResourceError, match="returned HTTP 404"):
         virtual_time.run_in_real_time(
             image_copy.ImageCopy().read(azure.CONTEXT, "shop/web", state)
         )
@@ -453,9 +454,8 @@ def test_the_limit_of_pulls_says_what_to_do_and_loses_none(source, target, waits
     copy(make_inputs(source, target, index))
 
     assert str(caught.value) == (
-        f"Registry {source.address} allows no more pulls of shop/web for now: wait some "
-        f'hours, or set registryAccounts["{source.address}"] to an account with a '
-        "higher limit."
+        f"Registry {source.address} is rate-limiting pulls of shop/web. Wait a few hours, "
+        f'or set registryAccounts["{source.address}"] to an account with a higher limit.'
     )
     assert waits == []
     assert len(source.pulls) == 1 + len(PLATFORMS)
@@ -621,8 +621,8 @@ def test_an_image_for_other_hosts_is_refused_in_the_preview(source, mirror, has_
         mirror.preview()
 
     assert str(caught.value) == (
-        f"Image {source.address}/shop/web must be for linux/amd64, which the hosts are; "
-        "got one for linux/arm64."
+        f"Image {source.address}/shop/web must support the hosts' platform linux/amd64. "
+        "Its platforms are: linux/arm64."
     )
 
 

@@ -98,7 +98,7 @@ class TestEveryObject:
         resource = provider.create(kind, inputs)
         provider.machines.kill("manager-0")
 
-        with pytest.raises(kit.NoAnswer, match="No manager of the swarm answers"):
+        with pytest.raises(kit.NoAnswer, match="No manager of the swarm responds"):
             provider.delete(resource)
 
     def test_an_object_of_another_stack_is_refused(self, kind, inputs):
@@ -298,7 +298,7 @@ def test_a_network_in_use_says_what_to_do():
         provider.delete(resource)
 
     assert str(caught.value).startswith(
-        "Waited 60 s for network 'shop_back' to be free"
+        "Waited 60 s for network 'shop_back' to be unused"
     )
     assert str(caught.value).endswith(
         "Disconnect the containers that do not belong to the stack."

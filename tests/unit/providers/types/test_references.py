@@ -90,8 +90,7 @@ def test_a_missing_object_is_refused(operation):
 
     assert str(caught.value) == (
         "Service 'shop_web' needs config 'c' and network 'n' and secret 's', "
-        "which the swarm does not have; "
-        "create it first."
+        "which the swarm does not have. Create it first."
     )
 
 

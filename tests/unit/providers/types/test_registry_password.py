@@ -348,7 +348,10 @@ def test_a_login_that_fails_is_named(cloud, az, monkeypatch):
 
     with pytest.raises(
         kit.ResourceError,
-        match="This was the login of 'az', since no ARM_ variable asks for another",
+        match=(
+            "The request used the login of 'az', because no ARM_ environment variable "
+            "selects another method"
+        ),
     ):
         cloud.run(lambda type_, _: _create(type_))
 

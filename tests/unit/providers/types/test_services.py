@@ -50,7 +50,7 @@ def test_a_service_is_complete_when_every_task_runs():
 
     assert service.state["serviceId"] == service.id
     assert len(_running(provider)) == 2
-    assert provider.progress[-1] == "2 of 2 tasks run the wanted spec"
+    assert provider.progress[-1] == "2 of 2 tasks are up to date"
 
 
 def test_a_second_create_adopts_the_service_of_the_stack():
@@ -80,7 +80,7 @@ def test_a_foreign_service_is_refused(label, whose):
         _create(provider, _spec())
 
     assert str(caught.value) == (
-        f"Service 'shop_web' exists already and {whose}; remove it or choose another name."
+        f"Service 'shop_web' exists already and {whose}. Remove it or choose another name."
     )
 
 
@@ -122,8 +122,8 @@ def test_a_failed_service_says_why_and_stays_in_the_state():
         _create(provider, _spec(image="broken@sha256:1"))
 
     assert str(caught.value) == (
-        "Service 'shop_web' failed: tasks have kept ending for 120 s; "
-        "its tasks say: task: non-zero exit (1)."
+        "Service 'shop_web' failed: tasks have been exiting repeatedly for 120 s; "
+        "tasks report: task: non-zero exit (1)."
     )
     assert caught.value.outputs == {
         "serviceId": caught.value.resource_id,
@@ -142,8 +142,8 @@ def test_a_service_that_finds_no_node_fails_after_its_deadline():
         )
 
     assert str(caught.value).startswith(
-        "Service 'shop_web' did not converge. Nothing has advanced for 30 s; "
-        "last seen: 0 of 2 tasks run the wanted spec; its tasks say: no suitable node"
+        "Service 'shop_web' did not converge. It made no progress for 30 s; last seen: "
+        "0 of 2 tasks are up to date; tasks report: no suitable node"
     )
 
 
@@ -207,8 +207,8 @@ def test_a_failed_job_says_why():
         _create(provider, spec)
 
     assert str(caught.value) == (
-        "Service 'shop_web' failed: 0 of 1 tasks of the job are complete; "
-        "its tasks say: task: non-zero exit (1)."
+        "Service 'shop_web' failed: 0 of 1 tasks of the job are complete; tasks report: "
+        "task: non-zero exit (1)."
     )
 
 
@@ -280,7 +280,7 @@ def test_a_refresh_reports_a_failed_service():
         )
 
     assert str(caught.value).startswith(
-        "Service 'shop_web' is not complete: 0 of 2 tasks run the wanted spec"
+        "Service 'shop_web' has not converged: 0 of 2 tasks are up to date"
     )
     assert caught.value.inputs == {key: state[key] for key in ("name", "spec")}
 
@@ -308,7 +308,7 @@ def test_a_refresh_reports_an_update_that_has_not_ended():
 
     with pytest.raises(
         kit.InitializationFailed,
-        match="is not complete: 1 of 2 tasks run the wanted spec",
+        match="has not converged: 1 of 2 tasks are up to date",
     ):
         provider.read(service)
 
@@ -468,6 +468,6 @@ def test_a_service_that_cannot_move_runs_until_the_drain():
 
     assert "moving shop_web" not in provider.progress
     assert (
-        "shop_web cannot run elsewhere, so it stays until the drain"
+        "shop_web cannot run on another node, so it keeps running until the drain"
         in provider.progress
     )

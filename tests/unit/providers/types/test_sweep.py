@@ -58,7 +58,7 @@ def test_a_create_succeeds_although_the_replaced_object_stays(failing):
     provider = _shop()
     source = SwarmClientSource()
     client = _Failing(
-        provider, [failing], NoManager("No manager of the swarm answers.")
+        provider, [failing], NoManager("No manager of the swarm responds.")
     )
     source.set(client)
     config = swarm_provider.make_type("Config", source)
@@ -70,8 +70,9 @@ def test_a_create_succeeds_although_the_replaced_object_stays(failing):
     assert resource.id in provider.swarm.objects.stored["configs"]
     assert client.superseded == {_PLAIN}
     assert provider.warnings == [
-        "Config 'config-plain' has been replaced but not removed: No manager of the swarm answers; "
-        "run 'docker config rm config-plain' on a manager."
+        "Config 'config-plain' has been replaced but not removed: "
+        "No manager of the swarm responds. "
+        "Run 'docker config rm config-plain' on a manager."
     ]
 
 

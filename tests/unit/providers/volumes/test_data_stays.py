@@ -135,10 +135,9 @@ def test_a_host_is_not_drained_for_maintenance_if_a_service_would_start_without_
     assert str(previewed.value) == str(updated.value)
     assert str(updated.value).startswith(
         "Service 'store' has folder '/srv/pg' on node 'worker-0', "
-        "but can only start on others after this change, such "
-        "as 'worker-1', where the folder is empty "
-        "(to keep the files, mount a named volume 'pg' instead); "
-        'to accept that, run "pulumi config'
+        "but can only start on other nodes after this change, such as 'worker-1', "
+        "where the folder is empty (to keep the files, mount a named volume 'pg' instead). "
+        'To accept this data loss, run "pulumi config'
     )
     assert provider.machines.changes == before
     assert _list_used(provider) == {node_id}

@@ -187,7 +187,8 @@ def test_a_move_goes_on_if_that_pull_fails(world, store):
 
     assert world.machine == "/machines/worker-1"
     assert (
-        "worker-1 pulls missing:1 when its service starts." in world.provider.infos[-2]
+        "worker-1 will pull missing:1 later, when its service starts."
+        in world.provider.infos[-2]
     )
 
 
@@ -252,7 +253,8 @@ def test_an_update_goes_on_if_azure_refuses_the_snapshot(world, store, monkeypat
     world.bring("worker-1")
 
     assert world.provider.warnings == [
-        "The update goes on without a snapshot of the volumes. Azure Resource Manager: No right."
+        "The update continues without a snapshot of the volumes. "
+        "Azure Resource Manager: No right."
     ]
     assert world.list_running() == ["store@worker-1"]
 
@@ -340,7 +342,7 @@ def test_no_service_stops_for_a_move_that_another_container_prevents(world, stor
     world.volumes.start_by_hand("worker-0", "eager_turing", "shop_data")
 
     with pytest.raises(
-        kit.ResourceError, match="remove eager_turing on host 'worker-0' first"
+        kit.ResourceError, match="Remove eager_turing on host 'worker-0' first"
     ):
         world.bring("worker-1")
 
@@ -427,7 +429,7 @@ def test_a_volume_whose_host_is_silent_does_not_begin_empty_on_the_disk(world):
     world.provider.swarm.nodes[world.nodes["worker-0"].id]["Status"]["State"] = "down"
 
     with pytest.raises(
-        kit.ResourceError, match="since its host 'worker-0' does not answer"
+        kit.ResourceError, match="because its host 'worker-0' is unreachable"
     ):
         world.bring("worker-1")
 
@@ -437,10 +439,10 @@ def test_a_service_does_not_leave_the_disk_for_an_empty_volume(world, store):
         world.provider.update(store, spec=make_spec(_VOLUME, replicas=2))
 
     assert str(refused.value).startswith(
-        "Service 'store' leaves the files of volume 'shop_data' behind on the disk for "
-        "volumes, since after this change the service has up to 2 tasks at once (to keep "
-        "it, let them share the disk for volumes by the constraint "
-        "'node.labels.storage == true'); to accept that"
+        "Service 'store' leaves the files of volume 'shop_data' behind on the data disk, "
+        "since after this change the service has up to 2 tasks at once (to keep the files, "
+        "let the tasks share the data disk by adding the constraint 'node.labels.storage "
+        "== true'). To accept this data loss"
     )
     assert world.list_running() == ["store@worker-0"]
 
@@ -519,7 +521,9 @@ def test_a_long_run_of_a_scheduled_job_starts_again_after_a_move(world, store):
     world.bring("worker-1", _BOTH)
 
     assert world.list_running() == ["init@worker-1", "store@worker-1"]
-    assert world.provider.warnings[0].startswith("Job 'init' still runs; it is stopped")
+    assert world.provider.warnings[0].startswith(
+        "Job 'init' is still running. It is stopped"
+    )
 
 
 def test_a_job_that_keeps_failing_does_not_hold_the_disk(world, store):
@@ -563,7 +567,7 @@ def test_of_two_copies_the_disk_gets_that_of_the_server_once_that_is_allowed(
 
     assert world.volumes.read("store")[: len(rows)] == rows
     assert (
-        "goes on without the files that were on manager-0"
+        "no longer includes the files that were on manager-0"
         in world.provider.warnings[-1]
     )
 
@@ -603,12 +607,14 @@ def test_a_volume_that_a_host_has_as_a_share_is_not_taken_for_moved(world):
     options = {"type": "nfs", "device": ":/export"}
     world.volumes.put_on_host("worker-0", "shop_data", options=options)
 
-    with pytest.raises(kit.ResourceError, match="options of its own on worker-0"):
+    with pytest.raises(kit.ResourceError, match="options on worker-0"):
         world.bring("worker-0")
 
 
 def test_a_disk_in_no_zone_is_refused_with_a_way_on(world, store):
-    with pytest.raises(kit.ResourceError, match="new stack with it as storageSource"):
+    with pytest.raises(
+        kit.ResourceError, match="new stack with that backup as storageSource"
+    ):
         world.provider.preview_update(
             world.bring("worker-0"), host="worker-1", zone="1"
         )
@@ -663,7 +669,10 @@ def test_the_update_that_brings_the_disk_may_replace_the_host_with_the_data(
 def test_it_may_not_take_the_label_from_that_host_before_the_copy(world, released):
     with pytest.raises(
         kit.ResourceError,
-        match="would move along after an 'up' in which that node answers and stays",
+        match=(
+            "to have the files moved, first run an 'up' in which that node is reachable "
+            "and unchanged"
+        ),
     ):
         world.provider.update(
             released, nodes=make_nodes("worker-1", *_HOSTS), movingVolumes=["shop_data"]
@@ -677,7 +686,10 @@ def test_it_may_not_replace_that_host_while_it_is_silent(world, released):
 
     with pytest.raises(
         kit.ResourceError,
-        match="would move along after an 'up' in which that node answers and stays",
+        match=(
+            "to have the files moved, first run an 'up' in which that node is reachable "
+            "and unchanged"
+        ),
     ):
         world.provider.update(released, nodes=nodes, movingVolumes=["shop_data"])
 

@@ -19,7 +19,7 @@ _DATA = {"Type": "volume", "Source": "shop_data", "Target": "/data"}
 _FOLDER = {"Type": "bind", "Source": "/srv/pg", "Target": "/data"}
 _STORAGE = "node.labels.storage == true"
 _ELSEWHERE = (
-    ", but can only start on others after this change, such as '{}', "
+    ", but can only start on other nodes after this change, such as '{}', "
     "where the volume is empty"
 )
 
@@ -109,10 +109,9 @@ def shop():
 )
 def test_nodes_that_take_a_service_from_its_volume_are_refused(shop, nodes, reason):
     assert shop.refuse(shop.swarm, nodes=nodes) == (
-        f"Service 'shop_store' has volume 'shop_data' on node '{_HOME}'{reason}; "
-        "to accept that, run "
-        "\"pulumi config set --path 'allowDataLoss[0]' shop_data\", "
-        "and remove the setting afterwards."
+        f"Service 'shop_store' has volume 'shop_data' on node '{_HOME}'{reason}. "
+        "To accept this data loss, run \"pulumi config set --path 'allowDataLoss[0]' "
+        'shop_data", and remove the setting afterwards.'
     )
 
 
@@ -168,10 +167,10 @@ def test_a_folder_of_the_host_is_data_like_a_volume(mount, data, kind, advice):
 
     assert refusal == (
         f"Service 'shop_store' has {kind} '{data}' on node '{_HOME}', "
-        "but can only start on others after this change, "
-        f"such as '{_SUCCESSOR}', where the {kind} is empty{advice}; to accept that, "
-        'run "pulumi config set --path '
-        f"'allowDataLoss[0]' {shlex.quote(data)}\", and remove the setting afterwards."
+        f"but can only start on other nodes after this change, such as '{_SUCCESSOR}', "
+        f"where the {kind} is empty{advice}. To accept this data loss, "
+        f"run \"pulumi config set --path 'allowDataLoss[0]' {shlex.quote(data)}\", "
+        "and remove the setting afterwards."
     )
 
 
@@ -274,7 +273,7 @@ def test_a_silent_node_keeps_its_data(constraint):
     )
 
     assert (
-        f"has volume 'shop_data' on node '{_HOME}', but can only start on others"
+        f"has volume 'shop_data' on node '{_HOME}', but can only start on other nodes"
         in refusal
     )
 

@@ -1,5 +1,5 @@
 # Two volumes must not have the same target.
-# refused: 6: services.a.volumes[1] must have a target of its own; another volume has '/x' too.
+# refused: 6: services.a.volumes[1] must have a unique target; another volume has '/x' too.
 # differs: The client sends it, and the engine refuses it.
 # engine: rpc error: code = InvalidArgument desc = ContainerSpec: duplicate mount point: /x
 services:

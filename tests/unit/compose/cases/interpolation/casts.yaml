@@ -1,6 +1,6 @@
 # environment: N=3 R=0.5 T=yes F=off
 # An interpolated string is read as a number or a boolean if one is expected.
-# warned: services.a.deploy.restart_policy.max_attempts leaves this server down after 3 restarts, even if they are months apart; remove the key, or add window to count only recent restarts.
+# warned: services.a.deploy.restart_policy.max_attempts leaves this server down after 3 restarts, even if they are months apart. Remove the key, or add window to count only recent restarts.
 services:
   a:
     image: nginx

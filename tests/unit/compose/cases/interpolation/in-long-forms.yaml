@@ -1,6 +1,6 @@
 # environment: PORT=8080 COUNT=3 MODE=0440 YES=true RATIO=0.25 LIMIT=2048
 # Variables where numbers and booleans are expected.
-# warned: services.a.deploy.restart_policy.max_attempts leaves this server down after 3 restarts, even if they are months apart; remove the key, or add window to count only recent restarts.
+# warned: services.a.deploy.restart_policy.max_attempts leaves this server down after 3 restarts, even if they are months apart. Remove the key, or add window to count only recent restarts.
 services:
   a:
     image: nginx

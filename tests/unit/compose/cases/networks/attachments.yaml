@@ -1,5 +1,5 @@
-# warned: services.a.networks.back.ipv4_address has no effect: a swarm assigns the addresses.
-# warned: services.a.networks.back.ipv6_address has no effect: a swarm assigns the addresses.
+# warned: services.a.networks.back.ipv4_address has no effect: a swarm assigns the IP addresses.
+# warned: services.a.networks.back.ipv6_address has no effect: a swarm assigns the IP addresses.
 # Networks as a list and as a mapping, with aliases, sorted by name.
 services:
   a:

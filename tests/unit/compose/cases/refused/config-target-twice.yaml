@@ -1,5 +1,5 @@
 # Two configs cannot have the same target.
-# refused: 6: services.a.configs[1] must have a target of its own; another entry has 'x' too.
+# refused: 6: services.a.configs[1] must have a unique target; another entry has 'x' too.
 services:
   a:
     image: nginx

@@ -1,5 +1,5 @@
 # A range cannot go down.
-# refused: 6: services.a.ports[0] must be a port whose range does not go down; got '82-80'.
+# refused: 6: services.a.ports[0] must be a port whose range is in ascending order; got '82-80'.
 services:
   a:
     image: nginx

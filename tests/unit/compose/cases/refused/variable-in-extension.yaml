@@ -1,4 +1,4 @@
 # Extension fields are interpolated as well.
-# refused: 3: x-a has a ${ that starts no variable; write $$ for a dollar sign.
+# refused: 3: x-a has a ${ that does not start a valid variable. Write $$ for a dollar sign.
 x-a: ${}
 services: {a: {image: nginx}}

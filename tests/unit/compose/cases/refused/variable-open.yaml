@@ -1,5 +1,5 @@
 # A brace must be closed.
-# refused: 5: services.a.image has a ${ that starts no variable; write $$ for a dollar sign.
+# refused: 5: services.a.image has a ${ that does not start a valid variable. Write $$ for a dollar sign.
 services:
   a:
     image: nginx${UNSET

@@ -1,4 +1,4 @@
-# warned: LEADING keeps the blanks around it, since docker stack deploy takes each line literally.
+# warned: LEADING keeps the whitespace around it, since docker stack deploy takes each line literally.
 # warned: QUOTED keeps its quotes, since docker stack deploy takes each line literally.
 # A list of environment files; the last one takes precedence.
 services:

@@ -1,5 +1,5 @@
 # environment: FROM_CALLER=caller EMPTY_IN_FILE=caller
-# warned: LEADING keeps the blanks around it, since docker stack deploy takes each line literally.
+# warned: LEADING keeps the whitespace around it, since docker stack deploy takes each line literally.
 # warned: QUOTED keeps its quotes, since docker stack deploy takes each line literally.
 # Environment files are read line by line. Later ones override earlier ones, and environment overrides all.
 services:

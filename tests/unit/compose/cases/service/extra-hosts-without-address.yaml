@@ -1,4 +1,4 @@
-# warned: services.a.extra_hosts loses 'lonely', which has no address.
+# warned: services.a.extra_hosts ignores 'lonely', which has no IP address.
 # An extra host without an address is left out.
 services:
   a:

@@ -1,4 +1,4 @@
-# warned: services.a.oom_score_adj has no effect: docker stack deploy checks it and then drops it.
+# warned: services.a.oom_score_adj has no effect: docker stack deploy validates it but ignores it.
 # Docker checks oom_score_adj and then drops it.
 services:
   a: {image: nginx, oom_score_adj: 500}

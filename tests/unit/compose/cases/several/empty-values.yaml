@@ -1,4 +1,4 @@
-# warned: services.a.sysctls.a.b keeps its tasks from starting: a container cannot have its own value; set it on the hosts.
+# warned: services.a.sysctls.a.b keeps its tasks from starting: this sysctl cannot be set per container. Set it on the hosts.
 # with: empty-values.with.yaml
 # An empty label overrides a set one; an empty variable does not.
 services:

@@ -1,5 +1,5 @@
 # with: env-files.with.yaml
-# warned: LEADING keeps the blanks around it, since docker stack deploy takes each line literally.
+# warned: LEADING keeps the whitespace around it, since docker stack deploy takes each line literally.
 # warned: QUOTED keeps its quotes, since docker stack deploy takes each line literally.
 # Environment files are read in each file before the files are merged.
 services:

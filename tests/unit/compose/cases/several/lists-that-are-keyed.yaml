@@ -1,5 +1,5 @@
-# warned: services.a.configs loses entries: Docker keeps the last of those with the same key if a second file has the service.
-# warned: services.a.ports loses entries: Docker keeps the last of those with the same key if a second file has the service.
+# warned: services.a.configs loses entries: when a second file defines the service, Docker keeps only the last entry with each key.
+# warned: services.a.ports loses entries: when a second file defines the service, Docker keeps only the last entry with each key.
 # with: lists-that-are-keyed.with.yaml
 # Docker merges ports without a published one if two files have the service.
 services:

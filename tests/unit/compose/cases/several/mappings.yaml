@@ -1,5 +1,5 @@
-# warned: services.a.sysctls.b keeps its tasks from starting: a container cannot have its own value; set it on the hosts.
-# warned: services.a.sysctls.a keeps its tasks from starting: a container cannot have its own value; set it on the hosts.
+# warned: services.a.sysctls.b keeps its tasks from starting: this sysctl cannot be set per container. Set it on the hosts.
+# warned: services.a.sysctls.a keeps its tasks from starting: this sysctl cannot be set per container. Set it on the hosts.
 # with: mappings.with.yaml
 # Mappings are merged, entry by entry.
 services:

@@ -1,5 +1,5 @@
 # dialect: spec
-# refused: 6: secrets.s.environment names the environment variable 'UNSET', which is not set; a deployment takes it from the setting variables or from .env, never from the shell.
+# refused: 6: secrets.s.environment names the environment variable 'UNSET', which is not set. A deployment takes it from the setting variables or from .env, never from the shell.
 # The variable of a secret must be set.
 services:
   a: {image: nginx}

@@ -1,9 +1,9 @@
-# warned: services.web.volumes[0] is mounted without the option Z, which a swarm lacks.
-# warned: services.web.volumes[1] is mounted without the option z, which a swarm lacks.
+# warned: services.web.volumes[0] is mounted without the option Z, which a swarm does not support.
+# warned: services.web.volumes[1] is mounted without the option z, which a swarm does not support.
 # warned: services.web.environment passes on variables that are not set: ENABLE_AUTH, ENABLE_GUESTS, XMPP_DOMAIN, TZ.
 # warned: services.prosody.expose has no effect: services on one network reach each other on every port.
 # warned: services.prosody.environment passes on variables that are not set: ENABLE_AUTH, ENABLE_GUESTS, XMPP_DOMAIN, TZ.
-# warned: services.jvb.ports has port 8081 closed to the internet on Azure, unless open already or in the setting publicPorts, but open on every address of the nodes, since a swarm cannot choose one; to connect, run 'make forward SERVICE=jvb PORT=8081:8080'.
+# warned: services.jvb.ports publishes port 8081 on every IP address of the nodes, because a swarm cannot bind to a single address. On Azure, such a port is closed to the internet, unless it is open already or in the setting publicPorts. To connect, run 'make forward SERVICE=jvb PORT=8081:8080'.
 # warned: services.jvb.environment passes on variables that are not set: ENABLE_AUTH, ENABLE_GUESTS, XMPP_DOMAIN, TZ.
 # environment: PUBLIC_URL=https://meet.example.com
 # A video conference server: a long list of variables without values, network aliases, UDP ports.

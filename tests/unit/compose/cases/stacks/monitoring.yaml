@@ -1,5 +1,5 @@
 # environment: DOMAIN=example.com ADMIN_PASSWORD=secret RETENTION=15d
-# warned: services.prometheus.deploy.restart_policy.condition leaves this server down if it exits with 0, as many do on a signal; use any in place of on-failure, unless the service runs once.
+# warned: services.prometheus.deploy.restart_policy.condition leaves this server down if it exits with 0, as many do on a signal. Use any in place of on-failure, unless the service is a one-off job.
 # warned: services.grafana.environment passes on variables that are not set: GF_INSTALL_PLUGINS.
 # A monitoring stack: many configs, templates, anchors, global agents, host paths.
 version: "3.8"

@@ -1,7 +1,7 @@
 # environment: STAGE=prod TAG=9
 # with: overlaid.prod.yaml
 # with: overlaid.secrets.yaml
-# warned: services.web.deploy.restart_policy.condition leaves this server down if it exits with 0, as many do on a signal; use any in place of on-failure, unless the service runs once.
+# warned: services.web.deploy.restart_policy.condition leaves this server down if it exits with 0, as many do on a signal. Use any in place of on-failure, unless the service is a one-off job.
 # A base file, a stage file and a file with its secrets.
 version: "3.8"
 x-common: &common {restart_policy: {condition: on-failure}}

@@ -1,4 +1,4 @@
-# warned: services.a.volumes[10] keeps its tasks from starting: 'd' is no absolute path in the container.
+# warned: services.a.volumes[10] keeps its tasks from starting: 'd' is not an absolute path in the container.
 # The short syntax: a path is a bind, a name a volume, one part an anonymous volume.
 services:
   a:

@@ -5,4 +5,4 @@ given:
   nodes:
     - {id: m0, name: manager-0-aaaaaa, role: manager, leader: true}
     - {id: w0, name: worker-0-aaaaaa, role: worker}
-refused: "Manager 'manager-0-aaaaaa' must not become a worker: it is the last manager."
+refused: "Manager 'manager-0-aaaaaa' cannot become a worker, because it is the last manager."

@@ -8,5 +8,5 @@ given:
     - {id: m1, name: manager-1-aaaaaa, role: manager}
     - {id: m2, name: manager-2-aaaaaa, role: manager, reachable: false, ready: false}
 refused: >-
-  Manager 'manager-0-aaaaaa' must not leave: of the 2 managers that would remain 1 can be reached and quorum needs 2;
-  bring the others back first.
+  Manager 'manager-0-aaaaaa' cannot leave without breaking the quorum. Of the 2 managers that would remain, 1 can be reached and quorum needs 2. Bring
+  the others back first.

@@ -6,4 +6,4 @@ given:
     - {id: m0, name: manager-0-aaaaaa, role: manager, leader: true}
     - {id: w1, name: worker-1-aaaaaa, role: worker, manager_address: "w1:2377"}
 refused: >-
-  Host 'worker-0-aaaaaa' is a member of another swarm; run 'docker swarm leave' on the host, then run again.
+  Host 'worker-0-aaaaaa' is a member of another swarm. Run 'docker swarm leave' on the host, then run the command again.

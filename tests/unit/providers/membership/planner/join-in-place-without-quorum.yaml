@@ -7,5 +7,5 @@ given:
     - {id: m1, name: manager-1-aaaaaa, role: manager, ready: false, reachable: false}
     - {id: m2, name: manager-2-aaaaaa, role: manager, ready: false, reachable: false}
 refused: >-
-  Manager 'manager-1-aaaaaa' must not leave: of the 2 managers that would remain 1 can be reached and quorum needs 2;
-  bring the others back first.
+  Manager 'manager-1-aaaaaa' cannot leave without breaking the quorum. Of the 2 managers that would remain, 1 can be reached and quorum needs 2. Bring
+  the others back first.

@@ -5,4 +5,4 @@ given:
   nodes:
     - {id: m0, name: manager-0-aaaaaa, role: manager, leader: true}
 refused: >-
-  Host 'worker-0-aaaaaa' is a member of another swarm; run 'docker swarm leave' on the host, then run again.
+  Host 'worker-0-aaaaaa' is a member of another swarm. Run 'docker swarm leave' on the host, then run the command again.

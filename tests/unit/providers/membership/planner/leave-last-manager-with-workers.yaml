@@ -8,5 +8,5 @@ given:
     - {id: w0, name: worker-0-aaaaaa, role: worker}
     - {id: w2, name: worker-2-aaaaaa, role: worker, ready: false}
 refused: >-
-  Manager 'manager-0-aaaaaa' must not leave: it is the last manager and worker-0-aaaaaa, worker-1-aaaaaa would be left
-  without one; remove those first.
+  Manager 'manager-0-aaaaaa' cannot leave, because it is the last manager and worker-0-aaaaaa, worker-1-aaaaaa would be left
+  without one. Remove those nodes first.
