@@ -165,7 +165,7 @@ class Smoke:
         products = json.load(urllib.request.urlopen(order, timeout=10))["products"]
         stopped = self._env.make("sleep")
         refused = self._env.make("up", check=False)
-        assert "are stopped: 'make wake" in refused, refused
+        assert "are stopped. Run 'make wake" in refused, refused
         started = self._env.make("wake")
         assert (
             json.load(urllib.request.urlopen(f"{shop}/shop/sleepyhead", timeout=10))[

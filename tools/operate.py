@@ -19,10 +19,12 @@ def choose_cloud(command: commands.Command) -> str:
         return "sandbox"
     if command.announces_stack:
         raise operate.ToolError(
-            "Pulumi's backend is not the sandbox's: use --cloud azure to work on "
-            "Azure, or put sandbox/run before the command."
+            "Pulumi is not using the sandbox's state backend. To work on Azure, use "
+            "--cloud azure. Otherwise, put sandbox/run before the command."
         )
-    terminal.log("Pulumi's backend is not the sandbox's, so this looks at Azure.")
+    terminal.log(
+        "Pulumi is not using the sandbox's state backend, so this command reads from Azure."
+    )
     return "azure"
 
 

@@ -103,6 +103,6 @@ def _run(project: projects.Project, *command: str) -> None:
     if done.returncode != 0:
         terminal.log("\n".join(done.stdout.splitlines()[-_QUOTED_LINES:]))
         raise operate.ToolError(
-            f"{project.folder}/requirements.txt could not be installed: "
-            "mend what the lines above name, and try again."
+            f"{project.folder}/requirements.txt could not be installed. "
+            "Fix the errors above, and try again."
         )

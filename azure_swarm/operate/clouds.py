@@ -104,8 +104,8 @@ class Azure:
     def require_backend(self) -> None:
         if Sandbox(self._project).home.is_backend(os.environ):
             raise operate.ToolError(
-                "Pulumi's backend is the sandbox's: "
-                "leave the sandbox's shell to work on Azure."
+                "Pulumi is using the sandbox's state backend. "
+                "To work on Azure, leave the sandbox's shell."
             )
 
     def confirm(self, question: str) -> bool:
@@ -174,7 +174,7 @@ async def _run_az(*arguments: str) -> tuple[bytes, str]:
         )
     except OSError as error:
         raise operate.ToolError(
-            "Azure's CLI 'az' must be installed, with 'az login'; it cannot be started."
+            "The Azure CLI 'az' cannot be started. Install it, and run 'az login'."
         ) from error
 
     output, errors = await process.communicate()
@@ -222,7 +222,8 @@ class Sandbox:
         if not self.home.is_backend(os.environ):
             azure = hints.current().option("CLOUD", "azure")
             raise operate.ToolError(
-                f"Pulumi's backend is not the sandbox's: use {azure} to work on Azure."
+                "Pulumi is not using the sandbox's state backend. "
+                f"To work on Azure, use {azure}."
             )
 
     def confirm(self, question: str) -> bool:
@@ -330,7 +331,7 @@ def choose(name: str, project: projects.Project, stack: str) -> Cloud:
     ):
         return sandbox
     raise operate.ToolError(
-        f"Project {project.name} has a program of its own, so say where stack {stack} "
-        f"is: {option} sandbox on this machine, or {option} azure for your own login "
-        "and state."
+        f"Project {project.name} has a program of its own, so you must say where stack "
+        f"{stack} runs. Use {option} sandbox for this machine, or {option} azure for "
+        "your own Azure login and state backend."
     )

@@ -71,8 +71,8 @@ def dry_run(
         if not any(token.startswith("azure-swarm:index:") for token in tokens):
             return deployed
     raise operate.ToolError(
-        "Only a __main__.py that imports azure_swarm runs without Pulumi, and project "
-        f"{project.name} has none: see its resources with "
+        "This command needs a __main__.py that imports azure_swarm, and project "
+        f"{project.name} does not have one. To see its resources, run "
         f"'{hints.current().make('preview')}'."
     )
 

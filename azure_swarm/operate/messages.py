@@ -53,7 +53,7 @@ def confirm(question: str) -> bool:
         is_make = hints.current().program == hints.MAKE
         consent = "PULUMI_SKIP_CONFIRMATIONS=true" if is_make else "--yes"
         raise operate.ToolError(
-            f"This needs an answer: run it in a terminal, or with {consent}."
+            f"This command needs confirmation. Run it in a terminal, or with {consent}."
         ) from error
     return answer.strip().lower() in ("y", "yes")
 

@@ -36,7 +36,9 @@ class Project:
             problem = " ".join(str(error).split())
             raise operate.ToolError(f"{file} must be YAML; {problem}.") from error
         if not isinstance(found, dict) or not isinstance(found.get("name"), str):
-            raise operate.ToolError(f"{file}: name must be the project's; got none.")
+            raise operate.ToolError(
+                f"{file}: name must be the project's name; got none."
+            )
         return found
 
     @property
@@ -65,6 +67,6 @@ def find(start: pathlib.Path) -> Project:
             if (place / FILE).is_file():
                 return Project(place.resolve(), start)
     raise operate.ToolError(
-        f"There is no {FILE} or {FOLDER}/{FILE} in {start} or above it: "
-        f"run '{hints.current().program} init' beside your compose file."
+        f"There is no {FILE} or {FOLDER}/{FILE} in {start} or above it. "
+        f"Run '{hints.current().program} init' beside your compose file."
     )

@@ -92,7 +92,9 @@ def read(
         reader = pulumi_files.read_strictly if is_ours else pulumi_files.read
         sections, config = _read_config(file, reader)
     if sections.get("environment"):
-        expected = f"{file.name}: environment must be one that Pulumi can open"
+        expected = (
+            f"{file.name}: environment must be an ESC environment that Pulumi can open"
+        )
         config = _open(stack, folder, expected)
     elif is_ours and not file.exists():
         config = _open_without_file(stack, project)
@@ -201,7 +203,8 @@ def require_declared(where: str, keys: Iterable[str], folder: pathlib.Path) -> N
         if key not in declared:
             hint = _suggest(_guess(key, declared))
             raise operate.ToolError(
-                f"{where}{key} is no setting, and not declared in Pulumi.yaml{hint}"
+                f"{where}{key} is not a known setting, and is not declared in "
+                f"Pulumi.yaml{hint}"
             )
 
 
@@ -300,8 +303,9 @@ def require_operator(stack: str, folder: pathlib.Path) -> None:
     if not any(_SANDBOX_OPERATOR in network for network in parsed):
         raise operate.ToolError(
             f"Pulumi.{stack}.yaml: {projects.Project(folder).name}:operatorNetworks "
-            f"must contain {_SANDBOX_OPERATOR}, the operator's address in the sandbox; "
-            f"got {networks}: add {_SANDBOX_NETWORK}, which is harmless on Azure."
+            f"must contain {_SANDBOX_OPERATOR}, the operator's IP address in the "
+            f"sandbox; got {networks}. Add {_SANDBOX_NETWORK}, which is harmless on "
+            "Azure."
         )
 
 

@@ -32,7 +32,7 @@ def report(error: Exception, *, as_json: bool) -> int:
     """Print an error as a sentence, and return the exit code."""
     sentence = str(error)
     if isinstance(error, EOFError):
-        sentence = "This needs an answer: run it in a terminal."
+        sentence = "This command needs interactive input. Run it in a terminal."
     elif isinstance(error, OSError) and error.strerror:
         place = f"{error.filename}: " if error.filename else ""
         sentence = f"{place}{error.strerror}."

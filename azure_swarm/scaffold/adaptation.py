@@ -88,8 +88,8 @@ def _make_job(
     if not ask(f"Service '{name}' looks like {kind.value}. Run it as a job?", True):
         return
     reason = (
-        f"The service is a job, because it looks like {kind.value}. It runs to its end "
-        "whenever its image or configuration changes."
+        f"The service is a job, because it looks like {kind.value}. "
+        "It runs to completion whenever its image or configuration changes."
     )
     yield Entry(("services", name, "deploy", "mode"), _JOB, reason)
     if not service.get("restart", "").startswith(("no", "on-failure")):

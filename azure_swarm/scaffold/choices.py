@@ -51,8 +51,8 @@ def choose_name(given: str, file: pathlib.Path, folder: pathlib.Path) -> str:
         if re.fullmatch(compose.STACK_NAME, given) and _make_name(given) == given:
             return given
         raise operate.ToolError(
-            f"{hints.current().option('NAME')} must be a free name of lower-case words "
-            f"joined by '-', such as '{_make_name(given)}'; got {given!r}."
+            f"{hints.current().option('NAME')} must be an unreserved name of lowercase "
+            f"words joined by '-', such as '{_make_name(given)}'; got {given!r}."
         )
     written = str(loader.read_files([file])[0].value.get("name") or "")
     return _make_name(written if written and "$" not in written else folder.name)

@@ -379,7 +379,8 @@ def _pass_dotenv(
         if any(folder.glob(".env*")) or (folder / "artisan").exists():
             path = override.escape(_show_path(project, folder / ".env"))
             reason = (
-                f"The image does not contain {path}, so the service gets its variables."
+                f"The image does not contain {path}, so the service gets that file's "
+                "entries as environment variables."
             )
             value = [{"path": path, "required": False}]
             yield Entry(("services", name, "env_file"), value, reason)

@@ -42,13 +42,14 @@ def make_requirement(given: str, folder: pathlib.Path) -> tuple[str, list[str]]:
     warnings = []
     if host != url.netloc or url.query:
         warnings.append(
-            "requirements.txt leaves out the credentials of the URL; "
-            "give them to git or pip, as in ~/.netrc."
+            "requirements.txt leaves out the credentials of the URL. "
+            "Give them to git or pip, for example in ~/.netrc."
         )
     if url.scheme.endswith("file"):
         warnings.append(
-            f"requirements.txt takes {_NAME} from this machine, which does not serve "
-            f"colleagues or CI; write a URL there, such as {_EXAMPLE}."
+            f"requirements.txt installs {_NAME} from a path on this machine, which "
+            "teammates and CI cannot use. Replace the path with a URL, such as "
+            f"{_EXAMPLE}."
         )
     if url.scheme.endswith("+file"):
         # Debian 12's pip refuses a repository's URL without a host.

@@ -145,8 +145,9 @@ class _Writer:
             self._read_existing()
             if given or name or location:
                 self.report.warnings.append(
-                    f"Name, region and compose files are those of {projects.FILE}, which is "
-                    "kept. To change the compose files, edit its setting 'applications'."
+                    "The name, region and compose files come from the existing "
+                    f"{projects.FILE}. To change the compose files, edit its setting "
+                    "'applications'."
                 )
         self.report.files = [self._show(file) for file in self._files]
         candidates = compose_files.list_candidates(self._target.parent)
@@ -362,7 +363,7 @@ class _Writer:
                 self._target, report.name, stack, settings
             )
         except (compose.ComposeError, inputs.ComponentError) as error:
-            report.warnings.append(f"Stack {stack} is refused: {error}")
+            report.warnings.append(f"Stack {stack} is invalid: {error}")
             return
         report.stacks[stack] = review.describe_costs(deployed)
         report.warnings += warnings
@@ -399,8 +400,9 @@ def _has_project(target: pathlib.Path) -> bool:
     for path in (*others, *(target / name for name in _FILES)):
         if os.path.lexists(path):
             raise operate.ToolError(
-                f"{path} belongs to another program, and {projects.FOLDER}/ would clash "
-                "with it; move it, or run init in another folder and name the compose file."
+                f"{path} belongs to another program, and {projects.FOLDER}/ would "
+                "clash with it. Move it, or run init in another folder and name the "
+                "compose file."
             )
     if target.exists() and not target.is_dir():
         raise operate.ToolError(f"{target} must be a folder; rename the file.")

@@ -21,7 +21,7 @@ from azure_swarm.engine_api import (
 )
 
 STEADY = tuple(f"Standard_D{cpus}as_v5" for cpus in (2, 4, 8, 16, 32))
-"""Sizes with steady processors, by price."""
+"""Non-burstable VM sizes, by price."""
 CHEAPEST = ("Standard_B2als_v2", "Standard_B2as_v2", *STEADY[1:])
 """The cheapest size for each amount of memory."""
 _MOST_WORKERS = 20

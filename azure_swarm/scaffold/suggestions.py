@@ -58,8 +58,8 @@ def _check_releases(
     ]
     if causes:
         adaptation.warnings.append(
-            f"A release causes downtime of {' and of '.join(causes)}. The override file "
-            "has lines to enable."
+            f"A release causes downtime of {' and of '.join(causes)}. "
+            "To avoid it, review and uncomment the suggestions in the override file."
         )
 
 
@@ -112,6 +112,7 @@ def _check_one_off_services(
         )
     if unexplained:
         adaptation.warnings.append(
-            f"Swarm restarts {', '.join(unexplained)} after every exit, and the deployment "
-            "then fails. If a service is meant to exit, enable its lines in the override file."
+            f"Swarm restarts {', '.join(unexplained)} after every exit, and the "
+            "deployment then fails. If a service is meant to exit, uncomment its lines "
+            "in the override file."
         )

@@ -58,7 +58,7 @@ def test_an_up_is_killed_while_the_disk_moves(ledger):
     with ledger.survives("an `up` killed while the disk moves"):
         with env.running_up() as run:
             run.wait_for_output("moving the data disk to worker-1-")
-        runbooks.follow_doctor(env, "waits for the disk")
+        runbooks.follow_doctor(env, "is waiting for the data disk")
 
     assert [task["Node"].rpartition("-")[0] for task in env.tasks("ledger_db")] == [
         "worker-1"
@@ -88,7 +88,7 @@ def test_the_disk_is_full(ledger):
             f"! cat /dev/zero >{disk.FOLDER}/{VOLUME}/dump",
         )
         ledger.client.wait_for_silence()
-        runbooks.follow_doctor(env, "The disk with the volumes is 100% full")
+        runbooks.follow_doctor(env, "The data disk is 100% full")
 
 
 def test_a_volume_is_deleted_and_restored(ledger):

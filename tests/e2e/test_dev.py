@@ -118,7 +118,7 @@ def test_after_a_sleep_of_months_a_wake_and_an_up_bring_everything_back(dev):
     dev.make("up")
 
     assert (
-        "expired while they were stopped: 'make up' lets them join the swarm again"
+        "expired while they were stopped. Run 'make up' to join them to the swarm again"
         in output
     )
     assert dev.swarm_id() == before

@@ -171,7 +171,9 @@ def test_a_private_port_of_a_service_answers_here_until_ctrl_c(user):
         f"make -C {plain_user.CHECKOUT} forward SERVICE=store PORT=16379:6379"
     )
 
-    assert any(line.startswith("127.0.0.1:16379 is port 6379") for line in output)
+    assert any(
+        line.startswith("Forwarding 127.0.0.1:16379 to port 6379") for line in output
+    )
     with socket.create_connection(("127.0.0.1", 16379), 10) as connection:
         connection.sendall(b"PING\r\n")
         assert connection.recv(64).startswith(b"-NOAUTH")

@@ -176,7 +176,7 @@ def test_the_advice_can_be_pasted_and_deployed(sized):
     sized.shell("sandbox/images/monitoring/build")
     sized.configure(monitoring=True)
 
-    sized.shell(text.partition("For the cheapest:")[2])
+    sized.shell(text.partition("To apply the cheapest option:")[2])
 
     report = sized.make_json("fit")
     assert report["today"]["workers"] == report["cheapest"]["workers"] == {SIZE: 3}

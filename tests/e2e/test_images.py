@@ -162,7 +162,10 @@ def test_nodes_pull_a_copy_and_the_preview_says_that_the_tag_has_moved(pulling):
 
 
 def test_the_doctor_accepts_the_accounts(pulling):
-    assert "login" not in pulling.make("doctor", check=False)
+    diagnosis = pulling.make("doctor", check=False)
+
+    assert "login" not in diagnosis
+    assert "credentials" not in diagnosis
 
 
 def test_a_wrong_account_fails_the_up_with_the_registrys_answer(pulling):

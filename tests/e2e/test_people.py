@@ -69,7 +69,7 @@ def test_after_a_killed_rotation_and_a_restart_an_old_state_opens_nothing(env):
         assert any("has the new keys" in line for line in rotation.stderr)
         os.killpg(rotation.pid, signal.SIGKILL)
 
-    assert "The old keys open no host any more." in env.make("up")
+    assert "The hosts no longer accept the old keys." in env.make("up")
 
     for name in MACHINES:
         # cloud-init then takes the machine for a new one, and writes its first keys again.

@@ -38,7 +38,7 @@ def url(user):
     ("section", "expected"),
     [
         ("docs/compose.md#compose-files", '"notes_web"'),
-        ("docs/everyday.md#go-inside", "127.0.0.1:15432 is port 5432"),
+        ("docs/everyday.md#go-inside", "Forwarding 127.0.0.1:15432 to port 5432"),
         ("docs/everyday.md#look", "http://127.0.0.1:"),
         ("docs/everyday.md#restart-a-service", "notes_web"),
         ("docs/everyday.md#use-pulumi-itself", "notes_web:80"),
@@ -46,7 +46,7 @@ def url(user):
         ("docs/troubleshooting.md#ask-the-doctor", '"findings": []'),
         ("docs/releases.md#run-a-command-once", "HOSTNAME="),
         ("docs/people.md#see-who-came", "Accepted publickey for azureuser"),
-        ("docs/people.md#rotate-the-keys", "Back up the state again."),
+        ("docs/people.md#rotate-the-keys", "Back up Pulumi's state again,"),
         ("docs/hardening.md#upgrades-and-restarts", "restart"),
         ("docs/registry.md#delete-old-images", "has only images that are needed"),
     ],

@@ -353,7 +353,7 @@ def test_the_second_nightly_check_passes_and_closes_a_killed_runs_rule(user, run
     edit_rules(user, end_lease)
     run_job(user, runner, "nightly")
 
-    assert f"Address {home.CLIENT_ADDRESS} is let in" in examined.stdout
+    assert f"A temporary firewall rule allows {home.CLIENT_ADDRESS}" in examined.stdout
     assert "which a killed run left open" in runner.log
     assert runner.log.count("No drift in") == 2
     assert is_shut_out(user)

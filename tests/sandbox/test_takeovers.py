@@ -111,8 +111,8 @@ def test_what_has_moved_into_a_component_stays_until_it_has_an_alias(project):
         make_up()
 
     assert str(refused.value) == (
-        f"The program has moved {old}: add aliases=['{old}'] to the resource options "
-        f"of {new}, and it stays."
+        f"The program has moved {old}. "
+        f"To keep the resource, add aliases=['{old}'] to the resource options of {new}."
     )
     assert read_azure(project) == azure
 
@@ -132,9 +132,8 @@ def test_the_environment_of_a_colleague_with_the_same_stack_stays(project):
     project.run("destroy", "--yes", "--skip-preview")
 
     assert str(refused.value) == (
-        "Azure has the resource group test-test-net already, "
-        "which this state does not know: choose another stack "
-        "name, or restore the state."
+        "Azure already has the resource group test-test-net, but it is not in this "
+        "stack's state. Choose another stack name, or restore the state."
     )
     assert read_azure(project) == azure
 

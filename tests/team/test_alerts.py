@@ -58,7 +58,10 @@ def test_a_webhook_that_rejects_the_test_fails_the_command(fast_lab, hook):
     checked = ada.run("check-alerts")
 
     assert checked.code == 1
-    assert "was not delivered to notify: HTTP Error 410" in checked.stdout
+    assert (
+        "was not delivered to the receiver in the setting notify: HTTP Error 410"
+        in checked.stdout
+    )
 
 
 def test_a_reason_from_azure_does_not_show_the_webhook(fast_lab, hook, monkeypatch):

@@ -97,7 +97,7 @@ def test_a_new_project_is_set_up_despite_delays_and_a_second_run_changes_nothing
     assert list_stacks(world) == ["prod", "test"]
     assert (read_configuration(world), world.storage.blobs) == (configured, blobs)
     assert ada.git("status", "--porcelain") == ""
-    assert "Waiting for your role on the state" in first.text
+    assert "Waiting for your role on the state's storage account" in first.text
     assert "Waiting for your role on the key vault" in first.text
     assert "Branch main is not protected" in first.text
     assert "Unset PULUMI_BACKEND_URL" in first.text

@@ -50,7 +50,7 @@ def test_a_service_that_may_run_on_the_storage_host_moves_to_the_data_disk(fast_
         assert advice not in story.up()
 
     _assert_on_disk(story)
-    assert "No backup has" not in story.ada.run("doctor").text
+    assert "Backups do not include" not in story.ada.run("doctor").text
 
 
 def test_a_new_constraint_is_accepted_together_with_a_new_storage_host(fast_lab):

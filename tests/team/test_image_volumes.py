@@ -63,8 +63,13 @@ def test_commands_name_the_path_and_do_not_discard_it(fast_lab):
     assert "notes_db were not checked" in story.ada.must("backup").text
     story.up()
 
-    assert f"No backup has the volume at {PGDATA}" in story.ada.must("backup").text
-    assert f"No backup has the volume at {PGDATA}" in story.ada.run("doctor").text
+    assert (
+        f"Backups do not include the volume at {PGDATA}"
+        in story.ada.must("backup").text
+    )
+    assert (
+        f"Backups do not include the volume at {PGDATA}" in story.ada.run("doctor").text
+    )
     rows = story.ada.run("status --json").json["swarm"]["mounts"]
     assert {row["mount"]: row["home"] for row in rows}[
         f"notes_db:{PGDATA}"

@@ -90,7 +90,7 @@ def test_all_obstacles_are_reported_at_once_and_nothing_changes(lab):
     result = newcomer.ada.run("doctor -s prod")
 
     assert [line for line in result.text.splitlines() if line[1:3] == ". "] == [
-        "1. This machine's address 20.9.9.9 is not in operatorNetworks.",
+        "1. This machine's IP address 20.9.9.9 is not in operatorNetworks.",
         "2. These resource providers are not registered: Microsoft.DataProtection.",
         "3. Your roles are missing permissions that this stack needs.",
         "4. You may not assign roles, but this stack needs role assignments.",

@@ -238,7 +238,10 @@ def test_a_failed_job_explains_its_drift_until_it_is_fixed(cluster):
     (finding,) = cluster.examine()
     cluster.ada.release("v2")
 
-    assert finding["what"] == "The one-off job notes_migrate failed in the last up."
+    assert (
+        finding["what"]
+        == "The one-off job notes_migrate failed in the last deployment."
+    )
     assert finding["lines"] == ["The table exists."]
     assert finding["command"].endswith("compose.yaml && azure-swarm up --cloud azure")
     assert _list_symptoms(finding)[-1].startswith("Drift of service notes_migrate")

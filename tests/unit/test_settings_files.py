@@ -120,11 +120,12 @@ def test_a_date_is_a_string_as_in_pulumi(tmp_path):
         ),
         (
             "config:\n  azure-swarm:worker: 1\n",
-            "azure-swarm:worker is no setting, and not declared in Pulumi.yaml; did you mean workers?",
+            "azure-swarm:worker is not a known setting, and is not declared in "
+            "Pulumi.yaml; did you mean workers?",
         ),
         (
             "config:\n  azure-swarm:qqq: 1\n",
-            "azure-swarm:qqq is no setting, and not declared in Pulumi.yaml.",
+            "azure-swarm:qqq is not a known setting, and is not declared in Pulumi.yaml.",
         ),
         (
             "config:\n  azure-swarm:workers: two\n",
@@ -216,7 +217,7 @@ def test_an_environment_that_cannot_be_opened_is_refused(pulumi, tmp_path):
     answer(pulumi, "echo 'error: environment azure-swarm/prod not found' >&2; exit 1")
 
     assert refusal(tmp_path, "environment: [azure-swarm/prod]\n") == (
-        "Pulumi.dev.yaml: environment must be one that Pulumi can open; "
+        "Pulumi.dev.yaml: environment must be an ESC environment that Pulumi can open; "
         "environment azure-swarm/prod not found."
     )
 
@@ -238,9 +239,9 @@ OWN = "config:\n  azure-swarm:operatorNetworks: [198.51.100.7/32]\n"
 
 def test_a_sandbox_must_admit_its_operator(tmp_path):
     assert find_operator_refusal("sandbox", write(tmp_path, OWN)) == (
-        "Pulumi.dev.yaml: azure-swarm:operatorNetworks must contain 203.0.113.10, "
-        "the operator's address in the "
-        "sandbox; got ['198.51.100.7/32']: add 203.0.113.0/24, which is harmless on Azure."
+        "Pulumi.dev.yaml: azure-swarm:operatorNetworks must contain 203.0.113.10, the "
+        "operator's IP address in the sandbox; got ['198.51.100.7/32']. Add "
+        "203.0.113.0/24, which is harmless on Azure."
     )
 
 

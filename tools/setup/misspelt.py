@@ -58,7 +58,7 @@ def main(arguments: list[str]) -> None:
     for name in names:
         setting = find_setting(name, settings)
         if setting:
-            print(f"{name} is no setting here: did you mean {setting}?")
+            print(f"{name} is not a known variable: did you mean {setting}?")
             return
 
 

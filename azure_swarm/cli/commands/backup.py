@@ -45,7 +45,9 @@ def _report_omissions(stack: Stack) -> None:
     unchecked = []
     for name in swarm.services:
         for home in swarm.list_at_risk(name):
-            terminal.log(f"No backup has {home.title} of {name}, since {home.reason}.")
+            terminal.log(
+                f"Backups do not include {home.title} of {name}, since {home.reason}."
+            )
         is_built_in = record.get_application(name) in record.BUILT_IN
         if name not in swarm.image_volumes and not is_built_in:
             unchecked.append(name)

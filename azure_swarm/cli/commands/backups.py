@@ -23,8 +23,8 @@ def run(stack: Stack, as_json: bool) -> int:
         subscription = stack.cloud.find_subscription(stack.name)
         if subscription is None:
             raise operate.ToolError(
-                f"Stack {stack.name} has no disk, and its subscription is unknown: "
-                "run 'az login'."
+                f"Stack {stack.name} has no data disk, and its subscription is "
+                "unknown, so its backups cannot be found. Run 'az login'."
             )
         network = "net" if stack.cluster in ("", "swarm") else f"{stack.cluster}-net"
         group = names.derive_group_name(stack.project.name, stack.name, network)
@@ -38,7 +38,7 @@ def run(stack: Stack, as_json: bool) -> int:
     backups.show(stack, found, as_json)
     if found and place is None and not as_json:
         print(
-            "\nA new environment begins with the newest one if it has this setting:\n"
+            "\nTo create a new environment from the newest backup, give it this setting:\n"
             f"storageSource: {found[0].id}"
         )
     return 0

@@ -28,12 +28,14 @@ def run(stack: Stack, action: str, branch: str, backup: str, as_json: bool) -> i
     if action not in ("up", "down", "list"):
         raise operate.OptionError("ACTION", "up, down or list", action)
     if backup and action != "up":
-        raise operate.OptionError("BACKUP", f"left out with '{action}'", backup)
+        raise operate.OptionError("BACKUP", f"omitted with '{action}'", backup)
     if action == "list":
         return _list(stack, as_json)
 
     if not _NAME.fullmatch(branch):
-        expected = "at most 30 small letters, digits and single hyphens, such as pr-12"
+        expected = (
+            "at most 30 lowercase letters, digits and single hyphens, such as pr-12"
+        )
         raise operate.OptionError("BRANCH", expected, branch)
     if action == "up":
         return _up(stack, branch, backup, as_json)
@@ -41,7 +43,7 @@ def run(stack: Stack, action: str, branch: str, backup: str, as_json: bool) -> i
     if not _confirm_removal(stack, branch):
         return 1
     lifecycle.remove(stack, branch)
-    gone = f"Stack {stack.name} has nothing of branch {branch} now."
+    gone = f"Preview environment {branch} is now absent from stack {stack.name}."
     print(json.dumps({"name": branch, "urls": []}) if as_json else gone)
     return 0
 
@@ -68,7 +70,7 @@ def _list(stack: Stack, as_json: bool) -> int:
         rows = [[name, " ".join(urls) or "-"] for name, urls in found.items()]
         print(messages.make_table(["BRANCH", "ADDRESS"], rows))
     else:
-        print(f"Stack {stack.name} has no branch.")
+        print(f"Stack {stack.name} has no preview environments.")
     return 0
 
 
@@ -80,7 +82,9 @@ def _up(stack: Stack, name: str, backup: str, as_json: bool) -> int:
             known = ["latest", *(each.name for each in found)]
             if not found:
                 take = stack.hints.make("backup")
-                raise operate.ToolError(f"There is no backup yet: '{take}' takes one.")
+                raise operate.ToolError(
+                    f"There is no backup yet. Run '{take}' to take one."
+                )
             if backup not in known:
                 raise operate.OptionError(
                     "BACKUP", f"one of {', '.join(known)}", backup
@@ -88,7 +92,10 @@ def _up(stack: Stack, name: str, backup: str, as_json: bool) -> int:
             chosen = found[max(known.index(backup) - 1, 0)]
 
             if not volumes:
-                terminal.log(f"No volume is new, so {chosen.name} is not used.")
+                terminal.log(
+                    f"Backup {chosen.name} is not used, because it only fills new "
+                    "volumes, and there are none."
+                )
             for volume in volumes:
                 await host.begin_restore()
                 try:

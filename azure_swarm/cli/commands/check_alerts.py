@@ -18,8 +18,9 @@ def run(stack: Stack) -> int:
     group = action_group.find_group(stack)
     if group is None and not has_monitoring:
         raise operate.ToolError(
-            f"Stack {stack.name} sends no alerts. Set notify, and monitoring or "
-            f"defaultsVersion 2, and run '{stack.hints.make('up')}'."
+            f"Stack {stack.name} sends no alerts. "
+            "Set notify, and either turn on monitoring or set defaultsVersion to 2. "
+            f"Then run '{stack.hints.make('up')}'."
         )
 
     results = []

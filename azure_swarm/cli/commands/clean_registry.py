@@ -34,7 +34,8 @@ def run(stack: Stack, days: str, now: datetime.datetime | None = None) -> int:
         if is_unfinished or not state.count_deployed(export):
             raise operate.ToolError(stack.explain_absence())
         raise operate.ToolError(
-            f"Stack {stack.name} has no registry of ours, so there is nothing to clean."
+            f"Stack {stack.name} has no registry that azure-swarm manages, so there is "
+            "nothing to clean."
         )
     server = login["serveraddress"]
     if state.list_ours(export, "ExistingRegistry"):
@@ -98,10 +99,13 @@ def _show_plan(plan: retention.Plan) -> None:
 
     if plan.undated:
         images = messages.count(plan.undated, "image")
-        terminal.show(f"Keeping {images} without a real build date.")
+        terminal.show(f"Keeping {images} whose build date is unknown.")
     if plan.unattached:
         artifacts = messages.count(plan.unattached, "artifact")
-        terminal.show(f"Keeping {artifacts} without an image here, such as charts.")
+        terminal.show(
+            f"Keeping {artifacts} not attached to an image in this registry, such as "
+            "Helm charts."
+        )
 
 
 def _count_kinds(doomed: Sequence[entries.Entry]) -> str:

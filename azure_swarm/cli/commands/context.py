@@ -19,8 +19,8 @@ def run(stack: Stack) -> int:
     engine = docker_contexts.find_engine(domain)
     if engine and not engine.endswith(f".{domain}"):
         raise operate.ToolError(
-            f"The docker context {domain} exists already and leads to {engine}: "
-            "remove or rename it."
+            f"The Docker context {domain} already exists and points to {engine}. "
+            "Remove or rename it."
         )
 
     openssh.install(environment)

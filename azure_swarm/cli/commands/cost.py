@@ -40,6 +40,8 @@ def run(
         if cost.month is None:
             terminal.log(f"{file} has no price for {cost.item}.")
     if any(resource.token == disk_backup.SCHEDULE for resource in resources):
-        terminal.log("Backups cost extra, by the GiB of data and of its changes.")
+        terminal.log(
+            "Backups cost extra. Azure charges for each GiB of stored and changed data."
+        )
     terminal.log(f"Prices of {prices['date']}, {prices['region']}, from {file}.")
     return 0

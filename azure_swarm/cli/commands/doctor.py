@@ -54,10 +54,14 @@ def run(stack: Stack, as_json: bool = False) -> int:
 
     findings = doctor.examine(observation)
     for door in admission.sweep(stack):
-        what = f"Address {door.address} is let in beside operatorNetworks."
+        what = (
+            f"A temporary firewall rule allows {door.address}, in addition to "
+            "operatorNetworks."
+        )
         why = (
-            "A run that admitted it is alive, or was killed. Unless it renews its lease, "
-            f"the first command after {door.until:%H:%M:%S %Z} shuts it out."
+            "The command that added the rule is still running, or was killed. Unless "
+            f"it renews the rule, the first command after {door.until:%H:%M:%S %Z} "
+            "removes it."
         )
         findings.append(messages.Finding(what, why, stack.hints.make("doctor")))
     if as_json:

@@ -21,7 +21,7 @@ def run(stack: Stack) -> int:
     In the sandbox, also remove the Pulumi stack itself.
     """
     if stack.cluster:
-        expected = "left out, since 'down' destroys all clusters"
+        expected = "omitted, since 'down' destroys all clusters"
         raise operate.OptionError("CLUSTER", expected, stack.cluster)
     if code := runs.select_stack(stack):
         return code

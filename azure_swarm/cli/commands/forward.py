@@ -16,7 +16,9 @@ def run(stack: Stack, service: str, port: str) -> int:
     """Forward the port to one of the service's running tasks."""
     match = re.fullmatch(r"(?:(\d+):)?(\d+)", port)
     if match is None:
-        expected = "a port of the container, such as 6379, or 8080:80"
+        expected = (
+            "a port of the container, such as 6379, or LOCAL:CONTAINER, such as 8080:80"
+        )
         raise operate.OptionError("PORT", expected, port)
     ports = (match[1] or match[2], match[2])
     if not all(0 < int(number) <= _LAST_PORT for number in ports):

@@ -51,7 +51,7 @@ def run(
             f"port {port}" for port in report.entry_points
         ],
         "Closed to the internet": [f"port {port}" for port in report.closed_ports],
-        "On a disk that outlives hosts, and in backups": report.backed_up,
+        "On the data disk, and included in backups": report.backed_up,
         "Not checked yet": [
             "Pulled images and base images may declare more volumes. The preview reads them."
         ],

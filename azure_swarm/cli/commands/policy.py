@@ -15,7 +15,7 @@ def run(project: projects.Project, stack: str, words: Sequence[str]) -> int:
     for breach in breaches:
         print(breach)
     count = len(policy.RULES) + len(policy.STACK_RULES)
-    terminal.log(f"Rules: {count}; breaches in {stack}: {len(breaches)}.")
+    terminal.log(f"Rules: {count}; violations in {stack}: {len(breaches)}.")
 
     broken = {breach.rule for breach in breaches}.difference(policy.ADVISORY_RULES)
     return 1 if broken and stack not in policy.ADVISORY_STACKS else 0

@@ -32,7 +32,7 @@ def run(stack: Stack, host: str = "") -> int:
     try:
         restarted = stack.connect(restart)
     except KeyboardInterrupt:
-        terminal.log("Interrupted: the same command continues from here.")
+        terminal.log("Interrupted. Run the same command again to continue.")
         return 130
 
     if restarted:

@@ -40,10 +40,10 @@ def run(stack: Stack, service: str) -> int:
         return 1
 
     is_scheduled = automation.find_schedule(found["Spec"])
-    rest = "the swarm restarts the other tasks by itself"
+    rest = "the swarm continues to restart the remaining tasks"
     result = f"Restarted {name}."
     if is_scheduled:
-        rest = "the run goes on"
+        rest = "the job continues to run"
         result = f"The run of {name} has succeeded."
     deployed = state.find_service(stack.export, name)
     secrets = _list_secrets(stack, name)

@@ -119,7 +119,8 @@ def _choose(
 
     newest = next((backup for backup in found if not backup.is_of_update), None)
     risk = (
-        f"An update took the newest snapshot, {chosen.name}, perhaps after the damage."
+        f"The newest snapshot, {chosen.name}, was taken automatically before an "
+        "update, and may already contain the damage."
     )
     if stack.defaults.prefers_backups:
         advice = (

@@ -17,13 +17,15 @@ def run(stack: Stack) -> int:
     stack.require_hosts()
     stopped = power.find_stopped(stack)
     if stopped.names:
-        raise operate.ToolError(f"Every host must get the keys. {stopped.advice}.")
+        raise operate.ToolError(
+            f"All hosts must be running to receive the new keys. {stopped.advice}."
+        )
     # An interrupted `up` may have created a machine that the state does not have yet.
     if code := runs.select_stack(stack) or repairs.resolve_interruption(stack):
         return code
 
     if rotation.is_under_way(stack):
-        terminal.log("Going on with the rotation that has begun.")
+        terminal.log("Resuming the unfinished key rotation.")
     elif stack.cloud.confirm(f"Replace the SSH keys of stack {stack.name}?"):
         rotation.begin(stack)
     else:
@@ -34,8 +36,8 @@ def run(stack: Stack) -> int:
     ssh_config.update(stack)
 
     print(
-        "Back up the state again. Colleagues who use their own ssh or docker run "
-        f"'{stack.hints.make('ssh-config')}' again."
+        "Back up Pulumi's state again, because it contains the new keys. Teammates who "
+        f"use ssh or docker directly must run '{stack.hints.make('ssh-config')}' again."
     )
     return 0
 

@@ -36,8 +36,9 @@ def run(
             arguments = _split(cmd)
         case [option, *_] if option.startswith("-") and option != "--":
             raise operate.ToolError(
-                f"'run' has no option {option.partition('=')[0]}. To set a variable, start "
-                "the command with 'env NAME=VALUE'. To mount the volumes, add --volumes."
+                f"'run' has no option {option.partition('=')[0]}. "
+                "To set an environment variable, start the command with 'env NAME=VALUE'. "
+                "To mount the volumes, add --volumes."
             )
         case _:
             arguments = []
@@ -45,8 +46,8 @@ def run(
         line = cmd or shlex.join(word for word in given if word != "--")
         example = stack.hints.make("run", SERVICE=service or "web", CMD=line or "env")
         raise operate.ToolError(
-            f"There must be one command, after -- or as in '{example}'; "
-            f"got '{shlex.join(filter(None, [cmd, *words]))}'."
+            f"Give exactly one command, either after -- or as in '{example}'; got "
+            f"'{shlex.join(filter(None, [cmd, *words]))}'."
         )
 
     stack.require_swarm()
@@ -64,4 +65,6 @@ def _split(line: str) -> list[str]:
     try:
         return shlex.split(line)
     except ValueError as error:
-        raise operate.OptionError("CMD", "a line with closed quotes", line) from error
+        raise operate.OptionError(
+            "CMD", "a command line with balanced quotes", line
+        ) from error

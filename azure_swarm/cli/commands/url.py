@@ -25,8 +25,8 @@ def run(stack: Stack, as_json: bool = False) -> int:
     if not urls:
         forward = stack.hints.make("forward", SERVICE="NAME", PORT="NUMBER")
         terminal.log(
-            f"The outputs of stack {stack.name} have no address. If its ports are "
-            f"closed to the internet, reach one with: {forward}"
+            f"The outputs of stack {stack.name} have no URL. "
+            f"If its ports are closed to the internet, forward a port with: {forward}"
         )
     if as_json:
         print(json.dumps(urls, indent=2))

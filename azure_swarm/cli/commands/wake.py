@@ -15,5 +15,5 @@ _ANSWER_SECONDS = 300.0
 def run(stack: Stack) -> int:
     """Start the stopped VMs, managers first, and wait until the URLs respond."""
     if not power.wake(stack):
-        terminal.log("No machine was stopped.")
+        terminal.log("All machines are already running.")
     return deployed.wait_and_show(stack, _ANSWER_SECONDS)

@@ -27,7 +27,9 @@ def remove(context: str) -> None:
 def _docker(*arguments: str) -> str:
     """Run `docker context` and return its output. Raise a `ToolError` if it fails."""
     if shutil.which("docker") is None:
-        raise operate.ToolError("The program docker is missing.")
+        raise operate.ToolError(
+            "The program docker is missing. Install Docker's command-line client."
+        )
 
     # With these environment variables set, docker would not notice that it is removing
     # the active context, and all later docker commands would fail.

@@ -193,7 +193,8 @@ def forward(
     process = f"$(docker inspect --format {{{{.State.Pid}}}} {container})"
     second_sshd = f"sudo nsenter --net --target {process} /usr/sbin/sshd -i"
     notice = (
-        f"127.0.0.1:{here} is port {there} of the container until you press Ctrl-C."
+        f"Forwarding 127.0.0.1:{here} to port {there} of the container. "
+        "Press Ctrl-C to stop."
     )
     tunnel = f"127.0.0.1:{here}:localhost:{there}"
 
@@ -217,7 +218,7 @@ def forward(
 def _write_temporarily(environment: Environment) -> Iterator[str]:
     """Write a temporary SSH config for a single command and yield its path."""
     if shutil.which("ssh") is None:
-        raise operate.ToolError("The program ssh is missing: install openssh-client.")
+        raise operate.ToolError("The program ssh is missing. Install openssh-client.")
     with tempfile.TemporaryDirectory() as folder:
         yield str(environment.write(pathlib.Path(folder)))
 

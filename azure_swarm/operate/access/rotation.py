@@ -44,8 +44,11 @@ def begin(stack: Stack) -> None:
     authority = key_overlap.find_authority(export, stack.access.ca_public_key)
     if authority is None:
         raise operate.ToolError(
-            f"The program of stack {stack.name} brings its own SSH keys, so only you "
-            "can replace them: azure-swarm's docs/people.md has the steps."
+            f"The program of stack {stack.name} supplies its own SSH keys, so you must "
+            "rotate them yourself. Put each new key in front of the old key in "
+            "operator_private_key and ca_public_key, and run 'up'. Then install the "
+            "new keys on the hosts, remove the old keys from the program, and run 'up' "
+            "again."
         )
 
     ready = state.list_current(stack.export, "swarm:index:HostReady")
@@ -53,8 +56,9 @@ def begin(stack: Stack) -> None:
     foreign += key_overlap.list_foreign_users(export, authority)
     if foreign:
         raise operate.ToolError(
-            f"New keys would shut you out of {', '.join(foreign)}, since azure-swarm "
-            "changes only its own machines: give those keys of their own first."
+            f"New keys would lock you out of {', '.join(foreign)}, because azure-swarm "
+            "installs keys only on machines that it created. Give the other machines "
+            "separate SSH keys first."
         )
     stack.replace_state(export, key_overlap.begin(export, authority))
 
@@ -77,12 +81,12 @@ def finish(stack: Stack) -> None:
     if unfinished:
         raise operate.ToolError(
             f"The rotation is not finished: {', '.join(unfinished)} may still accept "
-            f"the old key. '{stack.hints.make('rotate-keys')}' or "
-            f"'{stack.hints.make('up')}' goes on; for a host that is gone, run "
+            f"the old key. Run '{stack.hints.make('rotate-keys')}' or "
+            f"'{stack.hints.make('up')}' to continue. If a host was deleted, run "
             f"'{stack.hints.make('refresh')}' first."
         )
     stack.replace_state(export, key_overlap.end(export, access))
-    terminal.show("The old keys open no host any more.")
+    terminal.show("The hosts no longer accept the old keys.")
 
 
 def _rotate(stack: Stack, names: Sequence[str]) -> list[str]:

@@ -57,7 +57,8 @@ async def require_service(stack: Stack, client: SwarmClient, name: str) -> ApiOb
     full_name = choose_service(stack, name, services)
     if full_name not in services:
         raise operate.ToolError(
-            f"The swarm has no service {full_name}: '{stack.hints.make('up')}' creates it."
+            f"The swarm has no service {full_name}. "
+            f"Run '{stack.hints.make('up')}' to create it."
         )
     service: ApiObject = services[full_name]
     return service
@@ -68,8 +69,8 @@ def find_container(stack: Stack, service: str) -> Container:
     location = locate(stack, service)
     if not location.containers:
         raise operate.ToolError(
-            f"Service {location.name} has no running task: "
-            f"'{stack.hints.make('status')}' shows what its tasks do."
+            f"Service {location.name} has no running task. "
+            f"'{stack.hints.make('status')}' shows the state of its tasks."
         )
     return location.containers[0]
 

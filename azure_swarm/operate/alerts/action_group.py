@@ -74,7 +74,10 @@ def _find_failure(result: kit.Plain) -> str | None:
     for detail in details:
         if detail.get("Status") not in _DELIVERED:
             reason = detail.get("Detail") or f"Its status is {detail.get('Status')}."
-            return f"The test alert was not delivered to notify: {reason}"
+            return (
+                "The test alert was not delivered to the receiver in the setting "
+                f"notify: {reason}"
+            )
     return None
 
 

@@ -169,7 +169,10 @@ def make_text(
             parts.append("\n".join(lines))
 
     if outdated:
-        parts.append(f"Accepted rules that no longer fail: {', '.join(outdated)}.")
+        parts.append(
+            "These rules are listed as accepted failures, but no longer fail: "
+            f"{', '.join(outdated)}."
+        )
 
     results = [row.result for row in rows]
     counts = ", ".join(

@@ -54,7 +54,8 @@ def require_address(stack: Stack, text: str) -> None:
     if is_ours and stack.settings["access"] == "private":
         raise operate.ToolError(
             f"Pulumi.{stack.name}.yaml: access must be jump or bastion for "
-            f"{stack.hints.option('ADMIT')}; got private: run this inside the network."
+            f"{stack.hints.option('ADMIT')}; got private. Run the command from inside "
+            "the stack's network instead."
         )
 
 
@@ -70,7 +71,7 @@ def admit(stacks: Sequence[Stack], address: str, *tokens: str) -> Iterator[None]
         keeper.exports += [cluster.export for cluster in stack.list_clusters()]
         sweep(stack)
 
-    terminal.log(f"Letting in {address} for this run.")
+    terminal.log(f"Allowing {address} through the firewall until this command ends.")
     with (
         tempfile.TemporaryDirectory() as folder,
         concurrent.futures.ThreadPoolExecutor() as thread,
@@ -198,11 +199,14 @@ class _Keeper:
         for error in filter(None, errors):
             if not isinstance(error, kit.ResourceError):
                 raise error
-            sentence = f"The door for {self.door.address} cannot be changed. {error}"
+            sentence = (
+                f"The temporary firewall rule for {self.door.address} cannot be changed. "
+                f"{error}"
+            )
             if getattr(error, "status", 0) == _FORBIDDEN:
                 subscription = resource_manager.read_subscription(ids[0])
                 command = operator_role.make_update_command(subscription)
-                sentence += f" If the operator's role is older, run: {command}"
+                sentence += f" If the operator's role is out of date, run: {command}"
             raise operate.ToolError(sentence) from error
 
 

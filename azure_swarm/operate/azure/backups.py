@@ -23,8 +23,8 @@ def require_disk(stack: Stack) -> dict[str, Any]:
     if not state.list_hosts(stack.export):
         raise operate.ToolError(stack.explain_absence())
     raise operate.ToolError(
-        f"Stack {stack.name} has no disk for volumes; "
-        f"'{stack.hints.make('preview')}' says which volumes it lacks."
+        f"Stack {stack.name} has no data disk. "
+        f"'{stack.hints.make('preview')}' shows which volumes are stored elsewhere."
     )
 
 
@@ -69,7 +69,9 @@ def show(stack: Stack, backups: Sequence[snapshots.Snapshot], as_json: bool) -> 
         print(json.dumps(described, indent=2))
         return
     if not backups:
-        print(f"There is no backup yet: '{stack.hints.make('backup')}' takes one.")
+        print(
+            f"There is no backup yet. Run '{stack.hints.make('backup')}' to take one."
+        )
         return
 
     rows = []

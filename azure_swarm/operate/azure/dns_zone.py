@@ -47,7 +47,8 @@ def require_usable(stack: Stack) -> None:
         if resource.token == _GROUP and group.lower() == zone.group:
             raise operate.ToolError(
                 f"{where} must be a zone outside of the stack's resource group, which "
-                f"`{stack.hints.program} down` deletes with all in it; got one in {group}."
+                f"`{stack.hints.program} down` deletes with all its contents; got one "
+                f"in {group}."
             )
 
     try:
@@ -64,13 +65,13 @@ def require_usable(stack: Stack) -> None:
 
     if missing:
         raise operate.ToolError(
-            f"Your role on Azure lacks {', '.join(missing)} on the zone {zone.name} "
-            "of dnsZone.\n"
-            "If the role is older than this version, an owner of the subscription "
-            f"updates it: {operator_role.make_update_command(zone.subscription)}\n"
-            "If it is not assigned to you there, the owner assigns it: "
-            'az role assignment create --assignee "$OPERATOR" '
-            f'--role "{catalogue.ROLE_NAME}" --scope {shlex.quote(zone_id)}'
+            f"Your role on Azure is missing {', '.join(missing)} on the zone "
+            f"{zone.name} of dnsZone.\n"
+            "If the role is older than this version, an owner of the subscription must "
+            f"update it: {operator_role.make_update_command(zone.subscription)}\n"
+            "If it is not assigned to you there, the owner must assign it: az role "
+            'assignment create --assignee "$OPERATOR" --role '
+            f'"{catalogue.ROLE_NAME}" --scope {shlex.quote(zone_id)}'
         )
 
 

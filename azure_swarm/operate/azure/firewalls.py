@@ -180,7 +180,7 @@ async def change(
     waiter = waiting.Waiter(resource_id, _BUSY_SECONDS)
     while firewall := await find(azure, resource_id):
         if firewall.is_busy:
-            await waiter.pause("somebody else changes it")
+            await waiter.pause("another process is changing it")
             continue
         try:
             await apply(firewall)

@@ -35,8 +35,9 @@ def find_advice(stack: Stack) -> str:
 
     command = make_update_command(subscription)
     return (
-        "Your role on Azure is older than this version, so an update can stop "
-        f"half way. An owner of the subscription updates it: {command}"
+        "Your role on Azure is older than this version of azure-swarm, so an update "
+        "may fail for lack of permissions. An owner of the subscription must update "
+        f"it: {command}"
     )
 
 

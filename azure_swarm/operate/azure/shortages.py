@@ -69,9 +69,9 @@ def suggest_sizes(stack: Stack, errors: Sequence[pulumi_cli.Error]) -> Iterator[
     others = [error for error in errors if not _REGIONAL_QUOTA.search(error.message)]
     if len(others) < len(errors):
         yield (
-            "Your subscription has no quota left for processors in this region, "
-            "whatever the size: ask for more of 'Total Regional vCPUs' on the page "
-            f"Quotas of Azure's portal, then {stack.hints.make('up')}"
+            "Your subscription has no vCPU quota left in this region, for any VM size. "
+            "Request more 'Total Regional vCPUs' on the Quotas page of the Azure "
+            f"portal, then run: {stack.hints.make('up')}"
         )
 
     shortages = find_shortages(others)
@@ -135,4 +135,4 @@ def suggest_size(
             f"or choose another zone or region, {again}"
         )
     command = commands.pulumi(f"config set --path {setting} {alternative}")
-    return f"{problem} {alternative} is as large or larger: {command}, {again}"
+    return f"{problem} {alternative} is at least as large. To use it, run: {command}, {again}"

@@ -59,7 +59,7 @@ async def check_login(subscription: Subscription) -> Result:
             return explain_missing_login(str(error))
         obstacle = Finding(
             f"Your login has no access to subscription {subscription.id}.",
-            f"{error} If this is the right subscription, its owner assigns you a role.",
+            f"{error} If this is the right subscription, ask its owner to assign you a role.",
             _make_role_command(subscription),
         )
         return Result("no access", [obstacle])
@@ -109,7 +109,7 @@ async def check_providers(
     options = f"--wait --subscription {subscription.id}"
     obstacle = Finding(
         f"These resource providers are not registered: {', '.join(missing)}.",
-        "An owner of the subscription registers them once, which takes some minutes.",
+        "An owner of the subscription must register them once, which takes some minutes.",
         " && ".join(
             f"az provider register {options} --namespace {name}" for name in missing
         ),
@@ -130,8 +130,9 @@ async def check_permissions(
         if error.status != http.HTTPStatus.FORBIDDEN:
             raise
         raise kit.ResourceError(
-            "Your role may not list its permissions. If it is an older operator role, "
-            f"an owner updates it: {operator_role.make_update_command(subscription.id)}"
+            "Your role is not allowed to list its permissions. If it is an older "
+            "operator role, an owner must update it: "
+            f"{operator_role.make_update_command(subscription.id)}"
         ) from error
 
     needed: set[str] = set()
@@ -148,8 +149,8 @@ async def check_permissions(
             lines.append(f"and {len(missing) - _MOST_ACTIONS} more")
         obstacle = Finding(
             "Your roles are missing permissions that this stack needs.",
-            "An owner of the subscription creates or updates the operator role, "
-            "and assigns it to your login name, $OPERATOR.",
+            "An owner of the subscription must create or update the operator role, and "
+            "assign it to your login name, $OPERATOR.",
             _make_role_command(subscription),
             tuple(lines),
         )

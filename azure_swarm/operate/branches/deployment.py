@@ -161,8 +161,9 @@ class Checkout:
             except automation.CommandError as error:
                 logs = stack.hints.make("logs", SERVICE=f"{branch.name}_SERVICE")
                 raise operate.ToolError(
-                    f"Branch {branch.name} is not complete; see the errors above, and "
-                    f"'{logs}'. What has started stays until its next up or its down."
+                    f"Preview environment {branch.name} was not fully deployed. See "
+                    f"the errors above, and run '{logs}'. Services that have started "
+                    "keep running until the next 'branch up' or 'branch down'."
                 ) from error
             resources = (run.export_stack().deployment or {})["resources"]
         return {resource["id"] for resource in resources if "id" in resource}

@@ -110,8 +110,8 @@ class Update:
     async def _wait_for_routes(self) -> None:
         path = branches.make_ready_path(self._branch.name)
         url = urllib.parse.urljoin(self._plan.http_url, path)
-        waiter = waiting.Waiter("the proxies to take the routes", _ROUTES_SECONDS)
-        terminal.log("Waiting for the proxies to take the routes.")
+        waiter = waiting.Waiter("the proxies to load the routes", _ROUTES_SECONDS)
+        terminal.log("Waiting for the proxies to load the routes.")
         while True:
             with contextlib.suppress(OSError, http.client.HTTPException):
                 headers = await asyncio.to_thread(endpoints.read_headers, url)
@@ -119,7 +119,8 @@ class Update:
                     return
             logs = self._stack.hints.make("logs", SERVICE=site_probes.PROXY)
             await waiter.pause(
-                f"other ones, so these are taken back; '{logs}' says why"
+                "the previous routes, so the new routes are rolled back. "
+                f"'{logs}' shows why"
             )
 
     def wait_and_describe(self) -> bool:
@@ -164,21 +165,25 @@ def _get_host(url: str) -> str:
 def _require_sites(stack: Stack) -> site_probes.Plan:
     if stack.swarm.is_protected or stack.settings.get("protect") in (True, "true"):
         raise operate.ToolError(
-            f"Stack {stack.name} is protected, and a branch would share its hosts and "
-            "secrets: choose a stack without the setting protect, such as dev."
+            f"Stack {stack.name} is protected, and a preview environment would share "
+            "its hosts and secrets. Choose a stack without the setting protect, such "
+            "as dev."
         )
     if not settings_files.runs_our_program(stack.project.folder):
         raise operate.ToolError(
-            "A branch needs the setting applications, to know the compose files; "
-            f"project {stack.project.name} has a program of its own."
+            "A preview environment reads its compose files from the setting "
+            f"applications. Project {stack.project.name} has a program of its own, "
+            "which does not use that setting."
         )
     stack.require_swarm()
     plan = site_probes.find_plan(stack.outputs)
     if plan is None:
         raise operate.ToolError(
-            f"A branch gets its address from a site, and stack {stack.name} has none: "
-            "add the setting sites and two labels (azure-swarm's docs/sites.md), "
-            f"and run '{stack.hints.make('up')}'."
+            f"A preview environment gets its URL from a site, but stack {stack.name} "
+            "has no sites. Add the setting sites, and give a service the labels "
+            "traefik.http.routers.NAME.rule and "
+            "traefik.http.services.NAME.loadbalancer.server.port. Then run "
+            f"'{stack.hints.make('up')}'."
         )
     return plan
 
@@ -191,8 +196,8 @@ def _require_template(stack: Stack, found: Sequence[objects.Object]) -> None:
             if _TEMPLATE in paths and disk.follows(item.spec):
                 return
     raise operate.ToolError(
-        f"The sites of stack {stack.name} cannot serve branches yet: run "
-        f"'{stack.hints.make('up')}' with this version, from your main branch."
+        f"The sites of stack {stack.name} cannot serve preview environments yet. "
+        f"Run '{stack.hints.make('up')}' with this version, from your main branch."
     )
 
 
@@ -201,8 +206,8 @@ def _require_disk_host(stack: Stack, nodes: Sequence[ApiObject]) -> str:
         if disk.is_on(node) and constraints.is_ready(node):
             return read_hostname(node)
     raise operate.ToolError(
-        "No host that answers has the disk for volumes, where branches keep their files: "
-        f"run '{stack.hints.make('up')}', and then this command again."
+        "No reachable host has the data disk, where preview environments store their files. "
+        f"Run '{stack.hints.make('up')}', and then repeat this command."
     )
 
 

@@ -82,7 +82,9 @@ def delete_shared_passphrase() -> None:
             return
         raise
     gh("api", path, "--method", "DELETE")
-    terminal.log(f"Deleted {passphrase.VARIABLE} from GitHub's environment preview.")
+    terminal.log(
+        f"Deleted the secret {passphrase.VARIABLE} from the GitHub environment 'preview'."
+    )
 
 
 def list_warnings(repository: Repository) -> list[str]:

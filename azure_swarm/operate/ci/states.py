@@ -121,7 +121,9 @@ def move(
 ) -> None:
     """Copy the stacks into a backend, and record that backend once all of them are there."""
     source = backends.describe(project)
-    copies = access.wait_for("your role on the state", lambda: export_all(project, url))
+    copies = access.wait_for(
+        "your role on the state's storage account", lambda: export_all(project, url)
+    )
     os.environ[backends.VARIABLE] = url
     for stack, export in exports.items():
         copied = state.list_entries(copies.get(stack))

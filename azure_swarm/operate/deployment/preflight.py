@@ -72,7 +72,7 @@ def examine(stack: Stack) -> _Results:
         resources = environments.list_resources(stack.project, stack.name, [])
         results["settings"] = Result(messages.count(len(resources), "resource"))
     except operate.ToolError as error:
-        obstacle = Finding("The program refuses the settings.", str(error), command="")
+        obstacle = Finding("The program rejects the settings.", str(error), command="")
         results["settings"] = Result("refused", [obstacle])
     return {**results, **operate.run(_check_azure(stack, resources))}
 
@@ -117,13 +117,13 @@ def _check_address(stack: Stack) -> Result:
     if validators.reachable_from(networks):
         what = "The setting operatorNetworks does not list a public network."
     elif address is None:
-        return _skip("curl could not get this machine's address from ifconfig.me.")
+        return _skip("curl could not get this machine's IP address from ifconfig.me.")
     elif any(address in network for network in parsed):
         return Result(f"{address} is in operatorNetworks")
     else:
-        what = f"This machine's address {address} is not in operatorNetworks."
+        what = f"This machine's IP address {address} is not in operatorNetworks."
 
-    why = "Hosts accept SSH only from these networks, and an up needs SSH."
+    why = "Hosts accept SSH only from these networks, and 'up' needs SSH."
     command = validators.allow_own_address(stack.name)
     if not validators.reachable_from(networks):
         # Keep the networks of other operators.
@@ -143,7 +143,9 @@ async def _check_azure(
 ) -> _Results:
     """Run the checks of the subscription. `resources` is None if the program has failed."""
     names = (_REGION, _PROVIDERS, _PERMISSIONS, _SIZES, _QUOTAS)
-    results = dict.fromkeys(("login", *names), _skip("It needs a working login."))
+    results = dict.fromkeys(
+        ("login", *names), _skip("This check needs a working login.")
+    )
     subscription_id = stack.cloud.find_subscription(stack.name)
     if not subscription_id:
         reason = "'az' is missing or not logged in, and ARM_SUBSCRIPTION_ID is not set."
@@ -155,7 +157,7 @@ async def _check_azure(
         if results["login"].obstacles:
             return results
 
-        results |= dict.fromkeys(names, _skip("It needs valid settings."))
+        results |= dict.fromkeys(names, _skip("This check needs valid settings."))
         location = stack.settings["location"]
         results[_REGION] = await _attempt(
             subscription_checks.check_region(subscription, location)
@@ -216,16 +218,15 @@ def make_text(stack: Stack, results: _Results) -> str:
     ]
     obstacles = _list_obstacles(results)
     skipped = sum(not result.is_checked for result in results.values())
-    summary = (
-        f"The checks found no obstacle: '{stack.hints.make('up')}' deploys the stack."
-    )
+    summary = f"The checks found no obstacle. Run '{stack.hints.make('up')}' to deploy the stack."
     if not is_ready(results):
         summary = (
             f"{messages.count(len(obstacles), 'obstacle')} found; "
             f"{messages.count(skipped, 'check')} could not run."
         )
     parts = [
-        f"Stack {stack.name} has no known resources, so doctor checks what its first up needs.",
+        f"Stack {stack.name} has no known resources, so doctor checks what its first "
+        "deployment needs.",
         messages.make_table(("CHECK", "RESULT", "FOUND"), rows),
         *doctor.format_findings(obstacles),
         _UNREADABLE,
@@ -254,6 +255,7 @@ def make_json(stack: Stack, results: _Results) -> str:
     }
     if not is_ready(results):
         report["error"] = (
-            f"Stack {stack.name} is not known to be ready for its first up."
+            f"The checks could not confirm that stack {stack.name} is ready for its "
+            "first deployment."
         )
     return json.dumps(report, indent=2)

@@ -39,7 +39,7 @@ def _require_answer(stack: Stack) -> None:
     stopped = power.find_stopped(stack)
     if stopped.names:
         raise operate.ToolError(
-            f"{stopped.advice}. Until then, a refresh cannot say what runs there."
+            f"{stopped.advice}. Until then, a refresh cannot read the state of the swarm."
         )
 
     async def find_error(hosts: Hosts) -> str:
@@ -47,8 +47,8 @@ def _require_answer(stack: Stack) -> None:
 
     if error := stack.connect(find_error):
         raise operate.ToolError(
-            f"{error}, so a refresh cannot say what runs there. "
-            "Check that operatorNetworks contains your address, "
-            "and that the VPN and the jump host are up. "
-            f"If the jump host is down, run '{stack.hints.make('recover')}'."
+            f"{error}, so a refresh cannot read the state of the swarm. Check that "
+            "operatorNetworks contains your IP address, and that the VPN and the jump "
+            "host are up. If the jump host is down, run "
+            f"'{stack.hints.make('recover')}'."
         )

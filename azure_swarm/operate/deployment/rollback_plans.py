@@ -269,8 +269,8 @@ class Planner:
             lines = [
                 f"A rollback to {plan.title} would not change any service.",
                 *plan.left.values(),
-                "A rollback leaves mounts, secret values and other options alone. Revert the "
-                f"change and run '{hints.make('up')}', or name an earlier release.",
+                "A rollback does not restore mounts, secret values or other options. "
+                f"Revert the change and run '{hints.make('up')}', or name an earlier release.",
             ]
             raise operate.ToolError("\n".join(lines))
 

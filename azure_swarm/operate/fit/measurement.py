@@ -59,7 +59,9 @@ async def measure(
         try:
             uses |= await _ask_prometheus(hosts, swarm)
         except kit.ResourceError as error:
-            failures.append(f"Prometheus gives no history: {error}")
+            failures.append(
+                f"The usage history could not be read from Prometheus: {error}"
+            )
     return uses, failures
 
 

@@ -101,15 +101,17 @@ def _list_service_notes(search: workers.Search) -> Iterator[str]:
         elif need.use.seconds < _DAY:
             kinds["Measured for less than a day"].append(need.name)
         if automation.find_range(need.service.source):
-            kinds["Counted with the top of their range"].append(need.name)
+            kinds["Counted at their maximum number of replicas"].append(need.name)
 
         hosts = search.places[need]
         if need in search.tied and len(hosts) == 1:
-            kinds[f"Tied to {hosts[0].name}, and lost with it"].append(need.name)
-        elif need in search.tied and need.tasks:
-            kinds["Tied to certain hosts, so a loss may leave fewer tasks"].append(
+            kinds[f"Pinned to {hosts[0].name}, and down if that host fails"].append(
                 need.name
             )
+        elif need in search.tied and need.tasks:
+            kinds[
+                "Pinned to certain hosts, so a host failure may leave fewer tasks"
+            ].append(need.name)
 
     for kind, names in kinds.items():
         shown = ", ".join(names[:_MOST_NAMES])
@@ -127,19 +129,25 @@ def _list_host_notes(
     if not fleet.workers:
         yield "The stack has no workers: its managers run the services."
     if len(fleet.managers) == 1:
-        yield "While the only manager is lost, swarm moves no task: that takes 3 managers."
+        yield (
+            "While the only manager is down, swarm cannot reschedule tasks. "
+            "Use 3 managers to tolerate that failure."
+        )
     elif len(fleet.zones) == 2:
-        yield "While the zone with most managers is lost, swarm moves no task."
+        yield "While the zone with most managers is down, swarm cannot reschedule tasks."
 
     for size in sorted({host.size for host in fleet.workers}):
         if fleet.find_price(size) is None:
-            yield f"Our list has no price for {size} or its disk."
+            yield f"The built-in price list has no price for {size} or its disk."
     if "worker-" in str(settings["hostSizes"]):
-        yield "The offers have workers of one size: take the workers out of hostSizes."
+        yield (
+            "The recommendations assume that all workers have the same size. "
+            "Remove the workers from hostSizes."
+        )
     if not search.list_candidates():
         yield (
-            f"Only {fleet.model.size} was tried: no other size is known to have its kind "
-            "of processors and what services reserve."
+            f"Only {fleet.model.size} was tried. No other size is known to have the "
+            "same kind of CPU and the resources that the services reserve."
         )
 
 
@@ -156,27 +164,33 @@ def _list_offer_notes(
         shortage = search.find_shortage(plenty, spared=fleet.managers)
         shortage = shortage or search.find_shortage(plenty)
         yield (
-            f"No workers are enough: even with {search.most} x {largest}, {shortage}. "
-            "Change the service, or managerSize if it runs on managers."
+            f"More workers would not help. Even with {search.most} x {largest}, "
+            f"{shortage}. Change the service, or managerSize if it runs on managers."
         )
         return
 
     if fleet.workers and same_size is None:
-        yield f"No number of {fleet.model.size} is enough."
+        yield (
+            f"Workers of size {fleet.model.size} cannot run the services, however many "
+            "you add."
+        )
     if cheapest.count > search.fewest:
         fewer = fleet.make_workers(cheapest.size, cheapest.count - 1)
         spared = fleet.managers if cheapest.spares_managers else []
         if shortage := search.find_shortage(fewer, spared):
-            yield f"With one worker fewer than the cheapest, {shortage}."
+            yield f"With one worker fewer than the cheapest option, {shortage}."
     elif named := fleet.last_named:
-        yield f"{named.name} stays, since storageHost, hostLabels or drainedHosts names it."
+        yield (
+            f"{named.name} cannot be removed, since storageHost, hostLabels or "
+            "drainedHosts names it."
+        )
 
     for offer in dict.fromkeys([cheapest, same_size]):
         if offer and offer.spares_managers:
             yield (
-                f"With {offer.count} x {offer.size}, swarm would give managers more than "
-                "they can bear: add the constraint node.role == worker to the services "
-                "that may run anywhere, or choose a larger managerSize."
+                f"With {offer.count} x {offer.size}, swarm would overload the "
+                "managers. Add the constraint node.role == worker to the services that "
+                "may run anywhere, or choose a larger managerSize."
             )
 
 
@@ -184,7 +198,7 @@ def make_text(report: _Report, commands: Hints) -> str:
     """Format the `fit` report as human-readable text."""
     notes = list(report["notes"])
     if shortage := report["today"]["shortage"]:
-        notes.insert(0, f"Today's hosts are not enough: {shortage}.")
+        notes.insert(0, f"The current hosts do not have enough capacity: {shortage}.")
 
     steps = [
         commands.configure(key, str(value)) for key, value in report["settings"].items()
@@ -192,12 +206,16 @@ def make_text(report: _Report, commands: Hints) -> str:
     services = report["services"]
     if any(service["need"] != service["reserved"] for service in services):
         steps.insert(
-            0, "# Paste the reservations: swarm places tasks by them, not by use."
+            0,
+            "# Copy the reservations into your compose file. "
+            "Swarm places tasks by reservations, not by usage.",
         )
     if report["cheapest"] is None:
         advice = ""
     elif steps:
-        advice = "\n  ".join(["For the cheapest:", *steps, commands.make("up")])
+        advice = "\n  ".join(
+            ["To apply the cheapest option:", *steps, commands.make("up")]
+        )
     else:
         advice = "The settings already have the cheapest workers."
 
@@ -276,8 +294,8 @@ def _sum_up(services: Sequence[_Report]) -> str:
         service["tasks"] * service["use"]["memoryBytes"] for service in measured
     )
     text = (
-        f"{messages.count(tasks, 'task')} of {round(cpus / tasks, 3):g} processors "
-        f"and {_format_memory(memory / tasks)}"
+        f"{messages.count(tasks, 'task')} of {round(cpus / tasks, 3):g} vCPUs and "
+        f"{_format_memory(memory / tasks)}"
     )
     if len(services) > 1:
         text += " on average"

@@ -109,13 +109,19 @@ class Placement:
             if nano_cpus > host.offered.nano_cpus or memory > host.offered.memory:
                 continue
             if nano_cpus > host.bearable.nano_cpus:
-                raise Shortage(f"{host.name} needs more than its base speed", host)
+                raise Shortage(
+                    f"{host.name} needs more than the baseline CPU performance of its "
+                    "burstable size",
+                    host,
+                )
             if memory > host.bearable.memory:
-                raise Shortage(f"{host.name} has no memory left for its system", host)
+                raise Shortage(
+                    f"{host.name} has no memory left for its operating system", host
+                )
             return host
 
         if is_allowed:
-            raise Shortage(f"no host has room for a task of {need.name}")
+            raise Shortage(f"no host has capacity for a task of {need.name}")
         return None
 
     def start(self, need: Need) -> None:

@@ -62,8 +62,8 @@ class Fleet:
         self.workers = [host for host in hosts if not host.is_manager]
         if not self.managers:
             raise operate.ToolError(
-                "The state has none of the swarm's managers as a machine: "
-                f"'{hints.current().make('doctor')}' says why."
+                "Pulumi's state does not contain a VM for any of the swarm's managers. "
+                f"Run '{hints.current().make('doctor')}' to find the cause."
             )
         # Hypothetical workers are modelled on a current host of the most common size.
         models = self.workers or self.managers

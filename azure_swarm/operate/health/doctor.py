@@ -127,8 +127,8 @@ def check_leaving(observation: Observation) -> list[Finding]:
             minutes = seconds / 60
             what = f"Host {name} has refused new connections for {minutes:.0f} minutes."
             why = (
-                "Its leave was interrupted, "
-                "and the file that marks it as leaving was left behind."
+                "Its removal from the swarm was interrupted, and the file that marks "
+                "it as leaving was left behind."
             )
             command = observation.commands.on(name, f"sudo rm {host_script.LEAVING}")
             findings.append(Finding(what, why, command))
@@ -139,7 +139,7 @@ def check_restarts(observation: Observation) -> list[Finding]:
     """Report hosts that need a reboot, or that an interrupted `reboot` left drained."""
     reboot = observation.commands.make("reboot")
     reasons = {
-        "pending": "An upgrade, usually of the kernel or Docker, takes effect after it.",
+        "pending": "An upgrade, usually of the kernel or Docker, takes effect only after a reboot.",
         "interrupted": (
             f"'{reboot}' was interrupted after it had drained the host. "
             "The same command continues it."
@@ -164,8 +164,9 @@ def check_automation(observation: Observation) -> list[Finding]:
         if report.inactive and name in observation.desired.automated:
             what = f"Host {name} does not run {' and '.join(report.inactive)}."
             why = (
-                "The leader needs swarm-automation to start jobs and scale services, "
-                "and swarm-use on every host to measure their tasks."
+                "Scheduled jobs and autoscaling need the systemd unit swarm-automation "
+                "on the leader, and the unit swarm-use on every host to measure the "
+                "tasks."
             )
             findings.append(Finding(what, why, commands.recreate))
     return findings
@@ -201,7 +202,10 @@ def check_certificates(observation: Observation) -> list[Finding]:
                 )
                 command = observation.commands.on(host, renewal)
             else:
-                why = "It is issued with the host: a new host has a new one."
+                why = (
+                    "The certificate is issued when the host is created. "
+                    "Replace the host to get a new certificate."
+                )
                 command = observation.commands.make("up")
             findings.append(Finding(what, why, command))
     return findings
@@ -211,7 +215,7 @@ def check_clocks(observation: Observation) -> list[Finding]:
     """Report hosts whose clock skew from the other hosts is more than network delay can explain."""
     offsets = [report.clock_offset for report in observation.reports.values()]
     median = statistics.median(offsets or [0])
-    why = "Certificates, logs and the managers' leases depend on it."
+    why = "Certificates, logs and the managers' leases depend on synchronized clocks."
     fix = "sudo systemctl restart systemd-timesyncd || sudo systemctl restart chrony"
 
     findings = []
@@ -246,9 +250,9 @@ def check_logins(observation: Observation) -> list[Finding]:
     """Report registries that reject the credentials with which nodes pull images."""
     return [
         Finding(
-            f"Registry {server} refuses the login of the services.",
-            f"It answers: {answer}. Running tasks continue, "
-            "but a node without a copy of an image cannot pull it.",
+            f"Registry {server} rejects the services' credentials.",
+            f"It responds: {answer}. "
+            "Running tasks continue, but a node without a copy of an image cannot pull it.",
             observation.commands.recreate,
         )
         for server, answer in observation.refused_logins.items()

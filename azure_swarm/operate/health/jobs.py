@@ -137,15 +137,15 @@ def examine(observation: Observation, swarm: Swarm) -> list[Finding]:
         what = f"The run of job {job.name} at {job.describe(due)} ({zone}) is overdue."
         if run and run.result is Result.RUNNING:
             why = (
-                f"That of {job.describe(run.started)} has not ended. "
+                f"The run of {job.describe(run.started)} has not ended. "
                 f"If it hangs, '{restart}' stops it and begins a new one."
             )
             findings.append(Finding(what, why, logs))
         else:
             read_log = commands.on(swarm.quorum.leader or swarm.manager, _READ_LOG)
             why = (
-                "The managers catch up a run for an hour. If they were awake and had "
-                f"a quorum, their log has the reason: {read_log}"
+                "The managers start a missed run up to an hour late. If they were "
+                f"running and had a quorum, their log shows the reason: {read_log}"
             )
             findings.append(Finding(what, why, restart))
     return findings
@@ -158,4 +158,4 @@ def _explain(task: Plain) -> str:
         return f"It ended with: {status.get('Err', 'no error').rstrip('.')}"
     if status["State"] == "shutdown":
         return "Swarm stopped it"
-    return "It lost its host"
+    return "Its host went down"

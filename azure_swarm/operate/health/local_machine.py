@@ -87,7 +87,10 @@ def _check_docker(machine: Machine) -> tuple[str, ...]:
     if machine.refusal is None:
         return (f"{machine.engine['ServerVersion']} answers {machine.user}",)
     if isinstance(machine.refusal, PermissionError):
-        found = f"{machine.user} may not use it: run this, then log in again"
+        found = (
+            f"{machine.user} does not have permission to use it. "
+            "Run this command, then log in again"
+        )
         return found, f"sudo usermod -aG docker {machine.user}"
 
     found = "is not running" if machine.has_docker else "is missing"
@@ -179,10 +182,13 @@ CONDITIONS: Mapping[str, Callable[[Machine], tuple[str, ...]]] = {
         "available" if machine.has_modules else "none, only built-in features",
     ),
     "IPVS": lambda machine: (
-        machine.ipvs or "none: the sandbox's nodes balance by packet filter",
+        machine.ipvs
+        or "none, so the sandbox's nodes use packet filter rules for load balancing",
     ),
     "IPsec": lambda machine: (
-        ("none: encrypted networks connect no hosts",) if machine.lacks_esp else ()
+        ("none, so encrypted overlay networks do not work between hosts",)
+        if machine.lacks_esp
+        else ()
     ),
     "firewall": _check_firewall,
     "IPv6": lambda machine: ("available" if machine.has_ipv6 else "none, not needed",),

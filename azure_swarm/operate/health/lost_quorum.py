@@ -10,9 +10,9 @@ from azure_swarm.providers.swarm.transport.absence import make_recovery_command
 _LOST = "The swarm has lost its quorum."
 # https://github.com/moby/moby/issues/36852
 _START_ANEW = (
-    "give this swarm up, since no manager with autolock can continue alone. "
-    "An up starts a new one with the same services and volumes, "
-    "but without what was created by hand."
+    "abandon this swarm, because a manager with autolock cannot continue alone. "
+    "Running 'up' creates a new swarm with the same services and volumes, but without "
+    "any objects that were created manually."
 )
 
 
@@ -31,16 +31,16 @@ def explain_lost_quorum(
     if expired and len(managers) == 1 and not observation.autolock:
         what = f"The swarm certificate of {managers[0]} has expired."
         why = (
-            "Its host was stopped for too long to return by itself. "
-            "This renews the certificate."
+            "Its host was stopped for too long to rejoin the swarm automatically. "
+            "This command renews the certificate."
         )
         return messages.Finding(what, why, commands.make("wake"))
 
     if expired:
         expired_names = ", ".join(host.name for host in expired)
         why = (
-            f"The certificates of {expired_names} expired while they were stopped, "
-            "so they cannot return by themselves."
+            f"The certificates of {expired_names} expired while they were stopped, so "
+            "they cannot rejoin the swarm automatically."
         )
     else:
         known = alive[0].membership.get("RemoteManagers") or ()
@@ -55,10 +55,10 @@ def explain_lost_quorum(
     lost = [name for name in managers if name not in names]
     if lost or not expired:
         others = " or ".join(lost) or "the others"
-        why += f" Bring {others} back. If they are lost for good,"
-        steps = "refresh and up"
+        why += f" Bring {others} back. If they are permanently lost,"
+        steps = "run 'refresh' and 'up'"
     else:
-        why += " To go on,"
+        why += " To recover,"
         steps = "up"
 
     if observation.autolock:

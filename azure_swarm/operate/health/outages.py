@@ -8,9 +8,9 @@ from azure_swarm.operate.messages import Finding
 
 _READ_ERRORS = "sudo journalctl --priority err --lines 20 --no-pager"
 _BLOCKED = (
-    "A blocked connection is more likely than the loss of every machine: this machine's "
-    "address is missing from operatorNetworks, a VPN is down, or the jump host is. "
-    "The swarm may be fine."
+    "A blocked connection is more likely than the loss of every machine, so the swarm "
+    "may be fine. Check that operatorNetworks contains this machine's IP address, and "
+    "that your VPN and the jump host are up."
 )
 
 
@@ -19,7 +19,7 @@ def explain_stopped(observation: Observation) -> Finding:
     names = observation.stopped
     commands = observation.commands
     what = f"{_name_subject('Machine', names)} stopped."
-    why = "A stopped machine keeps its disk, its addresses and its place in the swarm."
+    why = "A stopped machine keeps its disk, its IP addresses and its swarm membership."
     explains = _list_effects(observation, names)
     if observation.is_asleep:
         return Finding(what, why, commands.make("wake"), explains=explains)
@@ -57,7 +57,7 @@ def explain_partial_response(observation: Observation, host: Host) -> Finding:
         command = commands.on(host.name, _READ_ERRORS)
         return Finding(f"Host {host.name} could not be checked.", host.error, command)
     return Finding(
-        f"The engine of host {host.name} does not answer.",
+        f"The engine of host {host.name} does not respond.",
         host.error,
         commands.on(host.name, "sudo systemctl restart docker"),
         explains=causes.list_host_effects(observation, [host.name]),
@@ -69,7 +69,7 @@ def explain_deleted(observation: Observation) -> Finding:
     names = observation.deleted
     commands = observation.commands
     what = f"{_name_subject('Machine', names)} deleted."
-    why = "A refresh removes a deleted machine from the state, and an up creates a new one."
+    why = "'refresh' removes a deleted machine from the state, and 'up' creates a new one."
     # An outage must not release the code of the checkout.
     up = commands.make("up", KEEP_IMAGES=True)
     command = f"{commands.make('refresh')} && {up}"
@@ -102,8 +102,9 @@ def explain_blocked(observation: Observation) -> Finding:
     explains = causes.list_host_effects(observation, names)
     if observation.jump_name in observation.restartable:
         why = (
-            f"{error} First check your VPN, and that operatorNetworks has this machine's "
-            "address. Otherwise, this command restarts the jump host through Azure."
+            f"{error} First check your VPN, and that operatorNetworks contains this "
+            "machine's IP address. Otherwise, this command restarts the jump host "
+            "through Azure."
         )
         what = f"The jump host {observation.jump_name} is unreachable."
         return Finding(what, why, commands.make("recover"), explains=explains)
@@ -160,8 +161,9 @@ def _describe_recovery(observation: Observation, names: Sequence[str]) -> str:
         )
     if observation.jump_name not in names and _restores_quorum(observation, names):
         text += (
-            " The swarm needs a majority of its managers. If they are lost for good, "
-            "azure-swarm's docs/troubleshooting.md has the steps."
+            " The swarm needs a majority of its managers. If they are permanently "
+            "lost, delete their VMs in Azure, and run 'doctor' again for the recovery "
+            "command."
         )
     return text
 

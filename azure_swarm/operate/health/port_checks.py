@@ -62,7 +62,8 @@ def _find_cause(observation: Observation, name: str, port: views.Port) -> _Cause
     published = Service(swarm.specs.get(name)).published
     if port not in published:
         why = (
-            f"The swarm does not publish it for service {name}, as the last up wanted."
+            f"The swarm does not publish it for service {name}, although the last "
+            "deployment declared it."
         )
         return why, commands.recreate
 
@@ -91,7 +92,10 @@ def _find_cause(observation: Observation, name: str, port: views.Port) -> _Cause
     else:
         has_port = any(map(_is_on_ingress, running))
     if not has_port:
-        why = f"The tasks of service {name} are older than the port, and lack it."
+        why = (
+            f"The tasks of service {name} started before the port was added, so they "
+            "do not publish it."
+        )
         return why, commands.make("restart", SERVICE=name)
     return None
 
@@ -117,7 +121,7 @@ def _explain_answers(
 ) -> _Cause:
     """Explain an unserved port from the hosts' readiness responses when its tasks look healthy."""
     quoted = "; ".join(f"{host}: {answer}" for host, answer in answers.items())
-    why = f"The hosts' readiness answers: {quoted}."
+    why = f"The hosts' readiness probes report: {quoted}."
     if observation.swarm is None or "not ready" not in answers.values():
         return why, observation.commands.make("status")
 
@@ -126,8 +130,8 @@ def _explain_answers(
         return why, observation.commands.make("logs", SERVICE=name)
 
     why += (
-        f" Service {name} runs, but accepts no connection: "
-        "it must listen on 0.0.0.0, at the port's target."
+        f" Service {name} runs, but does not accept connections. "
+        "It must listen on 0.0.0.0, at the target port."
     )
     return why, observation.commands.make("logs", SERVICE=name)
 
@@ -136,8 +140,8 @@ def check_answers(observation: Observation) -> list[Finding]:
     """Report the URLs of published ports whose probe failed."""
     return [
         Finding(
-            f"{observation.urls[name]} ({name}) does not answer: {answer.text}.",
-            "The load balancer uses only hosts whose readiness answer is 'ready'.",
+            f"{observation.urls[name]} ({name}) does not respond: {answer.text}.",
+            "The load balancer uses only hosts whose readiness probe reports 'ready'.",
             observation.commands.make("status"),
             about=[causes.url(name), causes.health(name.partition(":")[0])],
         )

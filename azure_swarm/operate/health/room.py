@@ -38,12 +38,12 @@ def find_shortage(observation: Observation, swarm: Swarm, name: str) -> Finding 
     needed = len(observation.desired.workers) + math.ceil(missing / most)
 
     what = (
-        f"Service {name} has filled the hosts: "
-        f"{wanted} tasks wanted, {len(places)} fit."
+        f"Service {name} cannot scale further, because the hosts are full: {wanted} "
+        f"tasks wanted, {len(places)} fit."
     )
     why = (
-        f"A worker has room for {most}, and nothing adds hosts by itself: "
-        f"set workers to {needed}, or lower the range in {automation.RANGE}."
+        f"A worker has capacity for {most}, and hosts are not added automatically. "
+        f"Set workers to {needed}, or lower the range in {automation.RANGE}."
     )
     commands = observation.commands
     setting = commands.configure("workers", str(needed))

@@ -29,9 +29,9 @@ def list_missing(survey: Survey) -> list[str]:
     """
     missing = []
     if survey.error:
-        missing.append("an answer of the proxies")
+        missing.append("a response from the proxies")
     elif not _has_routes(survey):
-        missing.append("the proxies to take the routes")
+        missing.append("the proxies to load the routes")
 
     for site in survey.plan.sites:
         if not _leads_here(survey, site.name):
@@ -88,7 +88,7 @@ def _describe_certificate(survey: Survey, site: Site) -> str:
     if not site.is_https:
         return ""
     if not site.needs_certificate:
-        return "none: no authority certifies it"
+        return "none: no CA issues certificates for this name"
     if site.name not in survey.certificates:
         return "unknown"
     certificate = survey.certificates[site.name]
@@ -118,9 +118,9 @@ def make_text(survey: Survey) -> str:
     parts = [messages.make_table(["SITE", "SERVICE", "ANSWER", "CERTIFICATE"], cells)]
 
     if survey.error:
-        parts.append(f"The proxies do not answer: {survey.error}.")
+        parts.append(f"The proxies do not respond: {survey.error}.")
     elif not _has_routes(survey):
-        parts.append("A proxy does not have the routes of the last up.")
+        parts.append("A proxy does not have the routes of the last deployment.")
 
     if survey.authority:
         commands = [_make_curl_command(survey, site) for site in survey.plan.sites]
@@ -132,10 +132,11 @@ def make_text(survey: Survey) -> str:
         if not _leads_here(survey, name)
     ]
     if records:
-        table = messages.make_table(["NAME", "TYPE", "VALUE", "DNS HAS NOW"], records)
+        table = messages.make_table(["NAME", "TYPE", "VALUE", "CURRENT DNS"], records)
         parts.append(
-            "Set these DNS records and remove the names' other addresses, "
-            f"unless a CDN is in front:\n{table}"
+            "Set these DNS records and remove the names' other IP addresses, unless a "
+            "CDN is in front:\n"
+            f"{table}"
         )
     return "\n\n".join(parts)
 
@@ -177,10 +178,10 @@ def check_routes(observation: Observation) -> list[Finding]:
     errors = [entry["error"] for entry in failures if "error" in entry]
     lines = [_quote(f"{PROXY}: {error}") for error in errors[-1:]]
     if survey.error:
-        what = f"The proxies at {survey.plan.address} do not answer: {survey.error}."
+        what = f"The proxies at {survey.plan.address} do not respond: {survey.error}."
         why = (
-            "The load balancer uses only proxies that have got their routes "
-            f"from {CERTIFICATES}."
+            "The load balancer uses only proxies that have received their routes from "
+            f"{CERTIFICATES}."
         )
         about = [causes.health(PROXY), causes.url(f"{PROXY}:80")]
         return [Finding(what, why, commands.make("status"), tuple(lines), about)]
@@ -188,11 +189,11 @@ def check_routes(observation: Observation) -> list[Finding]:
         return []
 
     why = (
-        "Proxies keep their old routes if Traefik refuses the new ones: then fix the "
-        "label that its error names. They also keep them while they cannot reach "
-        f"{CERTIFICATES}, which needs the storageHost."
+        "Proxies keep their old routes if Traefik rejects the new routes. In that "
+        "case, fix the label that its error names. They also keep the old routes while "
+        f"they cannot reach {CERTIFICATES}, which runs on the storage host."
     )
-    what = "A proxy does not have the routes of the last up."
+    what = "A proxy does not have the routes of the last deployment."
     about = [causes.health(CERTIFICATES)]
     return [Finding(what, why, commands.make("status"), tuple(lines), about)]
 
@@ -222,30 +223,34 @@ def check_names(observation: Observation) -> list[Finding]:
             found = ", ".join(survey.addresses[name]) or "no address"
             what = f"DNS should have only {address} for {name}, but has {found}."
             why = (
-                f"Set the record '{name}. A {address}', and remove other addresses: "
-                "clients and authorities prefer an AAAA record, even a stale one. "
-                "A CDN in front is a good reason for other addresses."
+                f"Set the record '{name}. A {address}', and remove the name's other IP "
+                "addresses. Clients and certificate authorities prefer an AAAA record, "
+                "even a stale one. If a CDN is in front of the site, other IP "
+                "addresses are expected."
             )
             command = observation.commands.make("doctor")
             if trouble:
                 why += (
-                    f" {trouble} Once DNS is right, a restart asks for one at once. "
-                    "If you have given up the name, remove it from its label."
+                    f" {trouble} Once DNS is correct, a restart requests a certificate "
+                    "immediately. If you no longer use the name, remove it from its "
+                    "label."
                 )
                 command = restart
             findings.append(Finding(what, why, command, lines))
         elif trouble and _RATE_LIMITED in refusals.get(name, ""):
             why = (
-                "The authority limits how many certificates it gives, so a restart does "
-                f"not help. {CERTIFICATES} asks again by itself; other names do not wait."
+                "The certificate authority's rate limit was reached, so a restart does "
+                f"not help. {CERTIFICATES} retries automatically, and other hostnames "
+                "are not delayed."
             )
             command = observation.commands.make("doctor")
             findings.append(Finding(trouble, why, command, lines))
         elif trouble:
             why = (
-                "The authority must reach the name on port 80. The first certificate "
-                f"takes about 70 s. After a failure, {CERTIFICATES} waits longer each "
-                "time; a restart asks again at once."
+                "The certificate authority must reach the hostname on port 80. "
+                "The first certificate takes about 70 s. "
+                f"After each failure, {CERTIFICATES} waits longer before it retries. "
+                "A restart retries immediately."
             )
             about = [causes.health(CERTIFICATES)]
             findings.append(Finding(trouble, why, restart, lines, about))
@@ -277,8 +282,8 @@ def check_sites(observation: Observation) -> list[Finding]:
     if survey is None or survey.error:
         return []
     why = (
-        "With 502 or 504, the proxies do not reach the service: it must listen on "
-        "0.0.0.0, at the port in its label loadbalancer.server.port."
+        "Status 502 or 504 means that the proxies cannot reach the service. "
+        "It must listen on 0.0.0.0, at the port in its label loadbalancer.server.port."
     )
     application_error = (
         "The application itself fails. If the last release caused that, "
@@ -290,7 +295,7 @@ def check_sites(observation: Observation) -> list[Finding]:
         answer = survey.answers[site.url]
         if not answer.succeeded:
             about = [causes.health(site.service)]
-            what = f"{site.url} ({site.service}) does not answer: {answer.text}."
+            what = f"{site.url} ({site.service}) does not respond: {answer.text}."
             command = observation.commands.make("logs", SERVICE=site.service)
             if answer.text.startswith("500"):
                 what = f"{site.url} ({site.service}) responds with {answer.text}."

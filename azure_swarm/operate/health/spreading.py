@@ -42,8 +42,8 @@ def make_hint(swarm: Swarm | None, commands: Hints) -> str:
     hosts = ", ".join(sorted(map(swarm.name_node, movable[largest])))
     command = commands.make("restart", SERVICE=largest)
     return (
-        f"No replicated service runs on {hosts}, since swarm moves no running task: "
-        f"'{command}' spreads that service."
+        f"No replicated service runs on {hosts}, because swarm does not move running tasks. "
+        f"Run '{command}' to rebalance that service."
     )
 
 

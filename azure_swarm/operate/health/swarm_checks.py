@@ -31,14 +31,15 @@ from azure_swarm.operate.messages import Finding
 from azure_swarm.providers.swarm.services import revival
 
 LOST_MACHINE = (
-    "If the machine is gone, a refresh removes it from the state, "
-    "and an up creates a new one."
+    "If the machine was deleted, 'refresh' removes it from the state, and 'up' creates "
+    "a new one."
 )
 # The states of an engine that belongs to a swarm, or is returning to it.
 _MEMBER = ("active", "pending")
 _CUT_OFF = (
-    "Its engine runs but does not reach the managers; its log has the reason. "
-    "It returns by itself once the network between the hosts works."
+    "Its Docker engine is running but cannot reach the managers. "
+    "The engine's log shows why. "
+    "The node rejoins automatically once the network between the hosts works."
 )
 _READ_LOG = "sudo journalctl --unit docker --lines 20 --no-pager"
 _MOST_REASONS = 6
@@ -64,10 +65,10 @@ def check_state(observation: Observation) -> list[Finding]:
     if not observation.lost_nodes:
         return []
     lost = ", ".join(observation.lost_nodes)
-    what = f"The state does not contain {lost}, but the outputs do."
+    what = f"Pulumi's state does not contain {lost}, but the stack's outputs do."
     why = (
-        "A refresh removes nodes that it cannot reach. "
-        "An up takes over those that still run, and creates the others."
+        "'refresh' removes unreachable nodes from the state. "
+        "'up' adopts the nodes that are still running, and recreates the others."
     )
     return [Finding(what, why, observation.commands.make("up"))]
 
@@ -114,17 +115,17 @@ def _explain_missing_quorum(observation: Observation) -> Finding:
     if alive or expired:
         return lost_quorum.explain_lost_quorum(observation, alive, expired)
 
-    what = f"No manager answers: {observation.swarm_error}."
+    what = f"No manager responds: {observation.swarm_error}."
     if any(name in managers for name in observation.reports):
         why = (
-            "A manager answers over SSH, but its engine does not. "
-            "It may be looking for the other managers: try again."
+            "A manager responds over SSH, but its Docker engine does not. "
+            "It may still be looking for the other managers, so try again."
         )
         return Finding(what, why, commands.make("doctor"))
     why = (
         "No manager is reachable. The swarm may be fine, and its tasks keep running. "
-        "If all managers are lost for good, "
-        "azure-swarm's docs/disasters.md has the steps."
+        "If all managers are permanently lost, check out the deployed commit, and run "
+        "'refresh --force'. Then run 'docker swarm leave' on each worker, and 'up'."
     )
     return Finding(what, why, commands.make("refresh"))
 
@@ -146,8 +147,8 @@ def _make_host_finding(
 def check_expired(observation: Observation, _swarm: Swarm) -> list[Finding]:
     """Find hosts whose certificates expired while they were stopped."""
     why = (
-        "It was stopped for too long to return to the swarm by itself. "
-        "An up lets it join again."
+        "The host was stopped for too long to rejoin automatically. "
+        "'up' joins it to the swarm again."
     )
     command = observation.commands.make("up")
     findings = []
@@ -201,7 +202,7 @@ def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
     for name in observation.desired.nodes:
         if _get_state(hosts.get(name)) == "inactive":
             what = f"Host {name} has left the swarm."
-            why = "An up lets it join again."
+            why = "'up' joins it to the swarm again."
             finding = Finding(what, why, commands.recreate)
             findings.append(_make_host_finding(observation, name, finding))
 
@@ -220,8 +221,8 @@ def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
             command = commands.recreate
         elif state == "unknown" and not node.get("Description"):
             why = (
-                "It is joining, or its machine died while it did. "
-                "Then an up removes it."
+                "The node is still joining, or its machine failed while it was joining. "
+                "In the second case, 'up' removes the node."
             )
             command = commands.make("up")
         elif state == "unknown":
@@ -229,8 +230,8 @@ def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
             command = commands.make("doctor")
         elif host is None:
             why = (
-                "The state does not contain it: "
-                "its machine is gone and has left it behind."
+                "This node is orphaned. "
+                "It is not in Pulumi's state, and its VM no longer exists."
             )
             removal = f"docker node rm --force {node['ID']}"
             # Demote only Raft members. A quorum recovery removes the other managers from the Raft
@@ -243,7 +244,7 @@ def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
             command = commands.on(name, _READ_LOG)
         else:
             why = (
-                "Its machine answers over SSH. "
+                "Its machine responds over SSH. "
                 "Its engine, or its connection to the managers, has failed."
             )
             command = commands.on(name, "sudo systemctl restart docker")
@@ -291,11 +292,11 @@ def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
             file = None
             removal = f"docker node update --availability drain {name}"
 
-        what = f"The state does not contain {drift.what}."
+        what = f"Pulumi's state does not contain {drift.what}."
         if file:
             why = (
                 "It belongs to an application of this environment. "
-                f"An up takes it over if {file} has it."
+                f"'up' adopts it if {file} declares it."
             )
             command = commands.make("up")
         else:
@@ -332,8 +333,8 @@ def _explain_drift(
     if all((_STORAGE in one.recorded) != (_STORAGE in one.found) for one in drifts):
         about.append(causes.DISK_MOVE)
     why = (
-        "Someone changed it by hand, or an up failed or was interrupted. "
-        "A refresh records it, and an up deploys your checkout over it."
+        "Someone changed it by hand, or a deployment failed or was interrupted. "
+        "'refresh' records the change, and 'up' overwrites it with your checkout."
     )
     return Finding(what, why, observation.commands.recreate, lines, about)
 
@@ -357,18 +358,19 @@ def check_constraints(observation: Observation, swarm: Swarm) -> list[Finding]:
             continue
 
         nodes = ", ".join(map(swarm.name_node, leftovers))
-        what = f"Service {name} is kept off {nodes}."
+        what = f"A leftover constraint keeps service {name} off {nodes}."
         if successor := _find_successor(swarm, name, leftovers):
             why = (
-                f"Service {successor} has taken its port there, in an up that did not "
-                f"finish. The next up removes {name}, or gives the port back to it."
+                f"Service {successor} has taken its port there, in a deployment that "
+                f"did not finish. The next 'up' removes {name}, or gives the port back "
+                "to it."
             )
             findings.append(Finding(what, why, observation.commands.make("up")))
             continue
 
         why = (
-            "A node's leave was interrupted, "
-            "and the constraint that moved its tasks away was left behind."
+            "A node's removal was interrupted, and the constraint that moved its tasks "
+            "away was left behind."
         )
         removals = " ".join(
             f"--constraint-rm '{constraints.EXCLUSION}{node_id}'"
@@ -418,12 +420,14 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
             source, command = find_source(observation, name)
             message = str(service["UpdateStatus"].get("Message", "")).rstrip(".")
             what = f"The update of service {name} is {update}."
-            why = f"The swarm says: {message}. Fix the image or the file{source}."
+            why = (
+                f"The swarm says: {message}. Fix the image or the compose file{source}."
+            )
             finding = Finding(what, why, command)
         elif service["ID"] not in looping:
             what = f"Service {name} has failed, and swarm does not start it again."
             restart = observation.commands.make("restart", SERVICE=name)
-            why = f"{result.text.rstrip('.')}. '{restart}' tries it once more."
+            why = f"{result.text.rstrip('.')}. Run '{restart}' to retry it."
             command = observation.commands.make("logs", SERVICE=name)
             finding = Finding(what, why, command)
             about.append(causes.health(name))
@@ -445,11 +449,12 @@ def check_one_off_jobs(observation: Observation, swarm: Swarm) -> list[Finding]:
         tasks = swarm.list_tasks(name)
         source, command = find_source(observation, name)
         why = (
-            f"It has not succeeded{judgement.quote_errors(tasks)}. Fix the job{source}. "
-            "An up runs it again, and then updates the services that wait for it."
+            f"It has not succeeded{judgement.quote_errors(tasks)}. "
+            f"Fix the job{source}. "
+            "The next 'up' runs it again, and then updates the services that wait for it."
         )
         finding = Finding(
-            f"The one-off job {name} failed in the last up.",
+            f"The one-off job {name} failed in the last deployment.",
             why,
             command,
             observation.quote_log(tasks),
@@ -464,13 +469,13 @@ def _explain_stop(observation: Observation, name: str, task: Plain) -> Finding:
     """Explain why swarm does not replace a task that ended without failing."""
     source, _ = find_source(observation, name)
     if task["Status"]["State"] == "complete":
-        cause = "It is a server, but its task has ended with 0"
+        cause = "It is a long-running service, but its task exited with code 0"
     else:
         cause = "A drain or the loss of a host has ended its task"
-    what = f"Service {name} lacks a task, and swarm does not start it again."
+    what = f"Service {name} is missing a task, and swarm does not start it again."
     why = (
-        f"{cause}, and its restart policy allows no other. "
-        f"The condition 'any' without max_attempts keeps it running{source}."
+        f"{cause}, and its restart policy does not allow a replacement. "
+        f"To keep it running, use the condition 'any' without max_attempts{source}."
     )
     return Finding(what, why, observation.commands.make("restart", SERVICE=name))
 
@@ -487,15 +492,16 @@ def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]
         if status["State"] == "complete":
             what = f"Task {slot} keeps restarting: it has ended {len(ended)} times."
             why = (
-                "The last one ended with 0. If it is to run once, give it "
-                f"'deploy: {{restart_policy: {{condition: none}}}}'{source}. Otherwise "
-                "its command must stay in the foreground, and pass its health check."
+                "The last task exited with code 0. If the service is a one-off job, "
+                f"give it 'deploy: {{restart_policy: {{condition: none}}}}'{source}. "
+                "Otherwise its command must stay in the foreground, and pass its "
+                "health check."
             )
         else:
             what = f"Task {slot} keeps restarting: it has failed {len(ended)} times."
             why = (
-                f"The last one ended with: {_explain_exit(status)} "
-                f"Fix the image, the file{source}, or what the service depends on."
+                f"The last task ended with: {_explain_exit(status)} Fix the image, the "
+                f"compose file{source}, or what the service depends on."
             )
 
         if _began_with_update(swarm.list_tasks(name), ended):
@@ -595,7 +601,7 @@ def _explain_refusal(task: Plain, node: Plain) -> str:
         needs = spec.get_reserved(key)
         if needs > has:
             return f"has {has / unit:.4g} {noun}, the task reserves {needs / unit:.4g}"
-    return "has no room beside its other tasks"
+    return "has no capacity left beside its other tasks"
 
 
 def find_source(observation: Observation, name: str) -> tuple[str, str]:

@@ -35,15 +35,16 @@ def check_waiting(observation: Observation) -> list[Finding]:
         if successor := _find_successor(swarm, name):
             what = f"Service {name} is stopped, and {successor} uses its data."
             why = (
-                "An up that renames a service stops the old service first. "
-                f"If that up has failed, the next up removes {name}, or starts it again."
+                "A deployment that renames a service stops the old service first. If "
+                f"that deployment failed, the next 'up' removes {name}, or starts it "
+                "again."
             )
             finding = Finding(what, why, command, explains=[causes.health(name)])
         else:
             finding = Finding(
-                f"Service {name} waits for the disk with the volumes.",
-                "An up, a restore or a recover has stopped it. "
-                "If that has ended, this command finishes what it began.",
+                f"Service {name} is waiting for the data disk.",
+                "'up', 'restore' or 'recover' stopped the service. "
+                "If that operation is no longer running, this command completes it.",
                 finish,
                 about=[causes.DISK_MOVE],
                 explains=[causes.DISK_MOVE, *causes.list_service_effects(swarm, name)],
@@ -75,11 +76,11 @@ def check_homes(observation: Observation) -> list[Finding]:
             data = home.data or mounts.make_volume_name(name, home.target)
             if data_loss.is_allowed(data, observation.desired.allow_data_loss):
                 continue
-            what = f"No backup has {home.title} of service {name}."
-            why = f"It is not on the disk for volumes, since {home.reason}"
+            what = f"Backups do not include {home.title} of service {name}."
+            why = f"It is not on the data disk, since {home.reason}"
             if home.data and observation.desired.disk is None:
                 preview = observation.commands.make("preview")
-                why = f"There is no disk for volumes; '{preview}' says why"
+                why = f"There is no data disk. '{preview}' shows why"
             why += f". To keep it, {home.advice}{source}."
             if not home.data:
                 why += f" If its files are disposable, {homes.advise_ephemeral(home.target)}."
@@ -107,8 +108,9 @@ def check_options(observation: Observation) -> list[Finding]:
         source, command = swarm_checks.find_source(observation, name)
         # Do not print the options, because they may contain a password.
         why = (
-            "A volume keeps the options that it was created with. For the new ones, "
-            f"give it another name{source}; its data does not move along."
+            "A volume keeps the options that it was created with. "
+            f"To apply the new options, rename the volume{source}. "
+            "Its data is not copied to the new volume."
         )
         for volume_name, hosts in outdated.items():
             what = (
@@ -142,7 +144,7 @@ def check_volume_disk(observation: Observation) -> list[Finding]:
     if used <= DISK_LIMIT or observation.desired.disk is None:
         return []
 
-    what = f"The disk with the volumes is {used:.0%} full."
+    what = f"The data disk is {used:.0%} full."
     why = (
         "Once it is full, no service can write to any volume. "
         "It can grow, but never shrink."
@@ -167,8 +169,8 @@ def describe_copies(observation: Observation) -> str:
     if not observation.copies:
         return ""
     lines = [
-        "The data disk has copies of volumes that no service uses, such as the files that "
-        "a restore has replaced. Removing a copy deletes its files for good."
+        "The data disk has copies of volumes that no service uses, such as the files "
+        "that a restore has replaced. Removing a copy deletes its files permanently."
     ]
     for name, kib in observation.copies.items():
         size = "size unknown" if kib is None else f"{kib / _KIB_PER_MIB:,.1f} MiB"
@@ -197,7 +199,7 @@ def check_backup(observation: Observation) -> list[Finding]:
     what = "The volumes have no backup."
     if last.name:
         what = f"The newest backup is {last}."
-    why = "With the setting backups, Azure takes one every night."
+    why = "With the setting backups, Azure takes a backup every night."
     return [Finding(what, why, observation.commands.make("backup"))]
 
 
@@ -223,8 +225,8 @@ def _check_schedule(
         f"The schedule '{backups['schedule']}' has taken no backup for {hours} hours."
     )
     why = (
-        "An up resumes a schedule that has stopped. Azure's portal says why a job "
-        f"has failed, under Backup jobs of {backups['vaultId']}."
+        "'up' resumes a schedule that has stopped. Azure's portal says why a job has "
+        f"failed, under Backup jobs of {backups['vaultId']}."
     )
     commands = observation.commands
     return [Finding(what, why, f"{commands.make('backup')} && {commands.make('up')}")]

@@ -16,8 +16,11 @@ async def plan_run(client: SwarmClient, service_id: str) -> str:
     service, tasks, nodes = await convergence.read_service(client, service_id)
     name = service["Spec"]["Name"]
     if judgement.list_alive(tasks, nodes):
-        return f"{name} is in the middle of a run: that stops, and a new one begins."
-    return f"{name} runs now, and then by its schedule again."
+        return (
+            f"{name} is currently running. "
+            "That run will be stopped, and a new run will start."
+        )
+    return f"{name} will run now, and then continue on its schedule."
 
 
 async def run_job(
@@ -53,7 +56,9 @@ async def run_job(
             )
         alive = judgement.list_alive(tasks, nodes)
         if result.running and not alive:
-            raise kit.ResourceError(f"Job '{name}' has lost its host.")
+            raise kit.ResourceError(
+                f"Job '{name}' was interrupted, because its host went down."
+            )
         if judgement.finds_no_node(alive):
             raise kit.ResourceError(
                 f"Job '{name}' starts when a host can take it"

@@ -205,4 +205,4 @@ def _explain(error: Exception, machine_id: str) -> str:
         return str(error)
     subscription = resource_manager.read_subscription(machine_id)
     command = operator_role.make_update_command(subscription)
-    return f"{error} If the operator's role is older, run: {command}"
+    return f"{error} If the operator's role is out of date, run: {command}"

@@ -46,9 +46,9 @@ def find_stopped(stack: Stack) -> Stopped:
     is_asleep = len(names) == len(state.list_machines(export))
     command = stack.hints.make("wake" if is_asleep else "recover")
     if len(names) == 1:
-        advice = f"{names[0]} is stopped: '{command}' starts it"
+        advice = f"{names[0]} is stopped. Run '{command}' to start it"
     else:
-        advice = f"{', '.join(names)} are stopped: '{command}' starts them"
+        advice = f"{', '.join(names)} are stopped. Run '{command}' to start them"
 
     managers = state.read_swarm(export).managers
     running = [name for name in managers if name not in names]
@@ -136,13 +136,13 @@ def sleep(stack: Stack) -> list[str]:
         # Ignore protected resources that the user's program adds, such as a database.
         if any(map(state.is_ours, state.list_protected(cluster.export))):
             raise operate.ToolError(
-                f"Stack {stack.name} is protected: set protect to false, "
-                f"then {stack.hints.make('up')}."
+                f"Stack {stack.name} is protected. "
+                f"Set protect to false, and run '{stack.hints.make('up')}' first."
             )
     part = f"cluster {stack.cluster} of " if stack.cluster else ""
     question = (
-        f"Stop all machines of {part}stack {stack.name}? Nothing answers until "
-        f"'{stack.hints.make('wake')}'."
+        f"Stop all machines of {part}stack {stack.name}? "
+        f"All services will be down until you run '{stack.hints.make('wake')}'."
     )
     return _run_each(stack, _stop_cluster) if stack.cloud.confirm(question) else []
 
@@ -154,7 +154,9 @@ def _stop_cluster(stack: Stack) -> list[str]:
     run.stop(workers)
     run.stop([name for name in running if name not in workers])
     again = stack.hints.make("sleep")
-    run.finish(f"What still runs costs money: '{again}' tries again.")
+    run.finish(
+        f"Machines that are still running cost money. Run '{again}' to try again."
+    )
     return running
 
 

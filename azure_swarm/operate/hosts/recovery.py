@@ -84,7 +84,7 @@ class Managers:
                 await self._unlock(client)
             return None
 
-        await waiting.wait_for("a manager to answer", probe, seconds=seconds)
+        await waiting.wait_for("a manager to respond", probe, seconds=seconds)
 
     async def _unlock(self, client: SwarmClient) -> None:
         # An engine with an expired certificate rejects even the correct key, and reports the expiry
@@ -101,14 +101,13 @@ class Managers:
         if len(self.names) > 1 or self._unlock_key:
             raise operate.ToolError(
                 "The swarm cannot start, since the certificates of "
-                f"{', '.join(expired)} expired while they were stopped: "
-                f"'{self._hints.make('doctor')}' names the way out."
+                f"{', '.join(expired)} expired while they were stopped. Run "
+                f"'{self._hints.make('doctor')}' for the recovery steps."
             )
 
         (manager,) = expired
         terminal.log(
-            f"The swarm certificate of {manager} expired while it was stopped: "
-            "renewing it."
+            f"The swarm certificate of {manager} expired while it was stopped. Renewing it."
         )
         engine = await hosts.engine(manager)
         info = await engine.request("GET", "/info")
@@ -143,9 +142,8 @@ class Managers:
         expired = await waiting.wait_for(what, probe, seconds=seconds)
         if expired:
             raise operate.ToolError(
-                f"The certificates of {', '.join(expired)} expired while they were "
-                f"stopped: '{self._hints.make('up')}' lets them join "
-                "the swarm again."
+                f"The certificates of {', '.join(expired)} expired while they were stopped. "
+                f"Run '{self._hints.make('up')}' to join them to the swarm again."
             )
 
     async def start_services(
@@ -181,7 +179,9 @@ class Managers:
         down = await revival.start_again(client, revival.may_have_ended_with_host)
         for service in down:
             name = service["Spec"]["Name"]
-            terminal.log(f"Starting {name}, which its restart policy has left down.")
+            terminal.log(
+                f"Starting {name}, because its restart policy did not restart it."
+            )
 
     async def await_services(
         self,
@@ -205,8 +205,8 @@ class Managers:
         except waiting.DeadlineReached as error:
             raise operate.ToolError(
                 f"These services have no running task after {seconds:g} s: "
-                f"{disk_services.name(missing)}. "
-                f"'{self._hints.make('doctor')}' looks for the cause."
+                f"{disk_services.name(missing)}. Run '{self._hints.make('doctor')}' to "
+                "find the cause."
             ) from error
 
 

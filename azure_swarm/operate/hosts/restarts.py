@@ -110,7 +110,7 @@ async def restart_hosts(
 
     if run.left_out:
         reasons = " ".join(
-            f"{name} was left out: {reason}" for name, reason in run.left_out.items()
+            f"{name} was skipped: {reason}" for name, reason in run.left_out.items()
         )
         restarted = ", ".join(order) or "no host"
         raise kit.ResourceError(f"Restarted {restarted}. {reasons}")
@@ -159,8 +159,8 @@ class _Run:
             with contextlib.suppress(waiting.DeadlineReached):
                 await waiting.wait_for("another run", probe, seconds=seconds)
                 raise quorum.Refused(
-                    f"Another '{hints.current().program} reboot' works on host "
-                    f"'{host}': wait for its end."
+                    f"Another '{hints.current().program} reboot' is working on host "
+                    f"'{host}'. Wait for it to finish."
                 )
         return boot
 
@@ -169,7 +169,7 @@ class _Run:
 
         Wait for the host to respond: it may still be booting after an interrupted `reboot`.
         """
-        what = f"host '{host}' to answer"
+        what = f"host '{host}' to respond"
         answer = await self._wait_for_answer(host, _INSPECT, what, _STEP_SECONDS)
         boot_id, required, *marker = answer.splitlines()
         return Boot(boot_id, required == "yes", *marker)

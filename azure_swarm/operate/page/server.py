@@ -71,7 +71,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
         with contextlib.suppress(ConnectionError):
             if not is_ours:
-                hint = f"This page is at {self.server.url}\n"
+                hint = f"The dashboard is at {self.server.url}\n"
                 self._send(HTTPStatus.FORBIDDEN, "text/plain", hint.encode())
             elif self.path == "/":
                 self._send(HTTPStatus.OK, "text/html; charset=utf-8", self.server.page)

@@ -123,7 +123,7 @@ def list_running(stack: Stack) -> list[Any]:
         return stack.connect(ask)
     except kit.ResourceError as error:
         raise operate.ToolError(
-            f"Nothing is deleted until stack {stack.name} says which images it runs, so "
-            f"use '{stack.hints.make('wake')}' or '{stack.hints.make('doctor')}': "
-            f"{error}"
+            f"Nothing was deleted, because the images that stack {stack.name} uses "
+            f"could not be read. Run '{stack.hints.make('wake')}' if it is stopped, or "
+            f"'{stack.hints.make('doctor')}' to find the cause. The error was: {error}"
         ) from error

@@ -411,12 +411,12 @@ def _find_refusal(
         old, new = _find_move(owner, resource, resources)
         if old == new:
             return (
-                f"{new} must be replaced, but Azure has one resource of a name at a "
-                "time: give it another name."
+                f"{new} must be replaced, but Azure does not allow two resources with "
+                "the same name. Give the new resource another name."
             )
         return (
-            f"The program has moved {old}: add aliases=['{old}'] to the resource "
-            f"options of {new}, and it stays."
+            f"The program has moved {old}. "
+            f"To keep the resource, add aliases=['{old}'] to the resource options of {new}."
         )
 
     if _get_token(resource) == catalogue.RECORD:
@@ -431,8 +431,8 @@ def _find_refusal(
         group_name = resource_id.split("/")[4]
         what = f"the resource group {group_name}"
     return (
-        f"Azure has {what} already, which this state does not know: "
-        "choose another stack name, or restore the state."
+        f"Azure already has {what}, but it is not in this stack's state. "
+        "Choose another stack name, or restore the state."
     )
 
 

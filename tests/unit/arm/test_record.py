@@ -94,7 +94,8 @@ def test_settings_can_be_changed_on_the_command_line(capsys):
         ("workers=-1", "workers must be a whole number from 0 to 1000; got -1."),
         (
             "worker=2",
-            "worker is no setting, and not declared in Pulumi.yaml; did you mean workers?",
+            "worker is not a known setting, and is not declared in Pulumi.yaml; did "
+            "you mean workers?",
         ),
         ("workers", "a setting must be KEY=VALUE, such as workers=5; got 'workers'."),
         ("operatorNetworks=[7]", "operatorNetworks[0] must be a string; got 7."),
@@ -200,5 +201,5 @@ def test_a_breach_fails_except_in_dev(stack, code, monkeypatch, capsys):
     assert run(["policy", "--stack", stack, "applications=[]"]) == code
     assert capsys.readouterr() == (
         "[odd-managers] swarm: The number of managers must be 1, 3, 5 or 7; there are 2.\n",
-        f"Rules: 34; breaches in {stack}: 1.\n",
+        f"Rules: 34; violations in {stack}: 1.\n",
     )

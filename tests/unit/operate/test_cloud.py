@@ -74,8 +74,8 @@ def test_the_sandbox_does_not_count_as_azure(runs, tmp_path, monkeypatch, capsys
     assert command_line.main(["sleep", "-s", "test", "--cloud", "azure"]) == 1
 
     assert capsys.readouterr().err == (
-        "azure-swarm: Pulumi's backend is the sandbox's: "
-        "leave the sandbox's shell to work on Azure.\n"
+        "azure-swarm: Pulumi is using the sandbox's state backend. "
+        "To work on Azure, leave the sandbox's shell.\n"
     )
     assert runs == []
 
@@ -87,7 +87,7 @@ def test_a_program_of_its_own_names_its_cloud_until_the_sandbox_has_the_stack(
     (tmp_path / "Pulumi.yaml").write_text("name: hosts\nruntime: python\n")
 
     assert command_line.main(["down"], tmp_path) == 1
-    assert "say where stack dev is: --cloud sandbox" in capsys.readouterr().err
+    assert "say where stack dev runs. Use --cloud sandbox" in capsys.readouterr().err
     assert runs == []
 
     state = tmp_path / "sandbox/state/.pulumi/stacks/hosts/dev.json"
@@ -100,7 +100,7 @@ def test_a_program_of_its_own_names_its_cloud_until_the_sandbox_has_the_stack(
 def test_the_older_name_changes_nothing_outside_the_sandbox(name, runs, capsys):
     assert run_older(name, "--stack", "test") == 1
 
-    assert "use --cloud azure to work on Azure" in capsys.readouterr().err
+    assert "To work on Azure, use --cloud azure" in capsys.readouterr().err
     assert runs == []
 
 
@@ -114,7 +114,7 @@ def test_the_older_name_looks_at_azure_for_any_other_backend(
 
     assert run_older("status", "--stack", "test") == 0
 
-    assert capsys.readouterr().err.endswith("so this looks at Azure.\n")
+    assert capsys.readouterr().err.endswith("so this command reads from Azure.\n")
     assert runs[0][0] == "azure"
 
 

@@ -229,7 +229,7 @@ def test_without_a_project_the_way_on_is_init(tmp_path, capsys):
     assert command_line.main(["up"], tmp_path) == 1
 
     assert capsys.readouterr().err.endswith(
-        "run 'azure-swarm init' beside your compose file.\n"
+        "Run 'azure-swarm init' beside your compose file.\n"
     )
 
 
@@ -286,7 +286,7 @@ def test_the_value_of_a_variable_may_begin_with_a_dash(capsys):
 @pytest.mark.parametrize(
     ("stopped", "sentence"),
     [
-        ("manager-0", "manager-0 is stopped: 'azure-swarm recover' starts it."),
+        ("manager-0", "manager-0 is stopped. Run 'azure-swarm recover' to start it."),
         ("worker-0", "No manager answers."),
     ],
 )
@@ -321,7 +321,7 @@ def test_a_command_ends_at_ctrl_c_without_a_traceback(monkeypatch):
         ),
         (
             EOFError("EOF when reading a line"),
-            "This needs an answer: run it in a terminal.",
+            "This command needs interactive input. Run it in a terminal.",
         ),
     ],
 )

@@ -54,8 +54,8 @@ def test_what_only_pulumi_can_run_is_refused(file, text, tmp_path):
         environments.dry_run(projects.Project(tmp_path), "dev")
 
     assert str(raised.value) == (
-        "Only a __main__.py that imports azure_swarm runs without Pulumi, "
-        "and project shop has none: see its resources with 'make preview'."
+        "This command needs a __main__.py that imports azure_swarm, and project shop "
+        "does not have one. To see its resources, run 'make preview'."
     )
 
 

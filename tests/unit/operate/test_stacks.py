@@ -148,7 +148,9 @@ def test_pulumi_does_not_run_on_the_backend_of_the_other_cloud(
     monkeypatch.setenv("PULUMI_BACKEND_URL", backend.format(home=sandbox_shell))
     monkeypatch.setenv("PATH", "/nowhere")
 
-    with pytest.raises(operate.ToolError, match=r"^Pulumi's backend is "):
+    with pytest.raises(
+        operate.ToolError, match=r"^Pulumi is (not )?using the sandbox's state backend"
+    ):
         commands.load("down").run(stacks.Stack(PROJECT, "prod", cloud))
 
 
@@ -202,13 +204,13 @@ def test_a_project_has_its_own_events_and_locks():
         (
             "exec",
             {"service": "web", "cmd": ""},
-            "Service shop_web has no running task: "
-            "'azure-swarm status --cloud azure' shows what its tasks do.",
+            "Service shop_web has no running task. "
+            "'azure-swarm status --cloud azure' shows the state of its tasks.",
         ),
         (
             "restart",
             {"service": "web"},
-            "This needs an answer: run it in a terminal, or with --yes.",
+            "This command needs confirmation. Run it in a terminal, or with --yes.",
         ),
     ],
 )

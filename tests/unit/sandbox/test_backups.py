@@ -277,7 +277,9 @@ def test_a_backup_names_the_data_that_it_lacks(sandbox, capsys):
 
     assert backup.run(open_stack(stack), "", False) == 0
 
-    assert "No backup has folder '/srv/pg' of shop_db" in capsys.readouterr().err
+    assert (
+        "Backups do not include folder '/srv/pg' of shop_db" in capsys.readouterr().err
+    )
 
 
 def test_all_pages_of_a_list_are_read(monkeypatch):

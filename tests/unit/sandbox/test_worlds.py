@@ -234,5 +234,5 @@ def test_no_command_for_the_sandbox_starts_pulumi_outside_of_it(machine):
     done = machine.run(*down, PULUMI_BACKEND_URL=FOREIGN)
 
     assert done.returncode == 1
-    assert "backend is not the sandbox's" in done.stderr
+    assert "is not using the sandbox's state backend" in done.stderr
     assert machine.states.read_text() == ""

@@ -118,7 +118,9 @@ def test_a_development_setup_is_adapted(repo):
     assert repo.draft.warnings == [
         "Service 'mail' is disabled, so connections to it fail. Set another host in the override file for: SMTP_HOST of web.",
         "Development settings can expose secrets, or keep a service from starting. Change them in the override file before you deploy to Azure: web (DEBUG, runserver).",
-        "A release causes downtime of web (no health check) and of web (one task writes to a volume). The override file has lines to enable.",
+        "A release causes downtime of web (no health check) and of web (one task "
+        "writes to a volume). To avoid it, review and uncomment the suggestions in the "
+        "override file.",
     ]
 
 

@@ -35,8 +35,8 @@ def metadata(tmp_path, monkeypatch):
             "git+https://example.org/a@abc",
             "credentials",
         ),
-        ("file:///src/a", GIT, "git+file://localhost/src/a@abc", "colleagues"),
-        ("file:///src/a", {"dir_info": {}}, "file:///src/a", "colleagues"),
+        ("file:///src/a", GIT, "git+file://localhost/src/a@abc", "teammates"),
+        ("file:///src/a", {"dir_info": {}}, "file:///src/a", "teammates"),
         (
             "https://example.org/a.whl?sig=token",
             HASHED,

@@ -233,7 +233,7 @@ def test_a_misspelt_variable_is_refused(checkout, typed, meant):
     done = checkout.make("reboot", typed)
 
     assert (
-        f"{typed.partition('=')[0]} is no setting here: did you mean {meant}?"
+        f"{typed.partition('=')[0]} is not a known variable: did you mean {meant}?"
         in done.stderr
     )
     assert checkout.notes.read_text() == ""

@@ -203,7 +203,10 @@ def test_the_text_counts_results_and_names_the_failing_hosts():
         "2.2 fail: Containers on the default bridge are isolated\n   manager-0: icc is True\n"
         in text
     )
-    assert "Accepted rules that no longer fail: 2.16, 5.1.\n" in text
+    assert (
+        "These rules are listed as accepted failures, but no longer fail: 2.16, 5.1.\n"
+        in text
+    )
     assert text.splitlines()[-1].startswith("103 rules on 2 hosts: ")
 
 

@@ -81,13 +81,14 @@ def test_a_role_without_the_actions_gets_them_named_with_the_commands(
     answers[f"{zone}/A"] = 403
 
     assert _find_refusal().splitlines() == [
-        f"Your role on Azure lacks {_ACTIONS}/read, {_ACTIONS}/write, "
+        f"Your role on Azure is missing {_ACTIONS}/read, {_ACTIONS}/write, "
         f"{_ACTIONS}/delete on the zone example.org of dnsZone.",
-        "If the role is older than this version, an owner of the subscription updates "
-        f"it: make role SUBSCRIPTION={SUBSCRIPTION} > "
-        "role.json && az role definition update --role-definition role.json",
-        "If it is not assigned to you there, the owner assigns it: az role assignment "
-        f'create --assignee "$OPERATOR" --role "azure-swarm operator" --scope \'{zone}\'',
+        "If the role is older than this version, an owner of the subscription must "
+        f"update it: make role SUBSCRIPTION={SUBSCRIPTION} > role.json && az role "
+        "definition update --role-definition role.json",
+        "If it is not assigned to you there, the owner must assign it: az role "
+        'assignment create --assignee "$OPERATOR" --role "azure-swarm operator" '
+        f"--scope '{zone}'",
     ]
 
 
@@ -101,7 +102,7 @@ def test_a_role_without_the_actions_gets_them_named_with_the_commands(
 def test_the_right_to_read_is_not_enough(roles, missing, settings, answers):
     _let_read(answers, roles)
 
-    assert _find_refusal().startswith(f"Your role on Azure lacks {missing} on")
+    assert _find_refusal().startswith(f"Your role on Azure is missing {missing} on")
 
 
 @pytest.mark.parametrize(
@@ -160,7 +161,7 @@ def test_up_stops_before_pulumi_changes_anything(settings, answers, monkeypatch)
     pulumi = make_pulumi()
     pulumi.run_with_report = pytest.fail
 
-    with pytest.raises(operate.ToolError, match="Your role on Azure lacks"):
+    with pytest.raises(operate.ToolError, match="Your role on Azure is missing"):
         up.run(open_stack(pulumi, AZURE))
 
 

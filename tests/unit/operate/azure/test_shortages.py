@@ -67,10 +67,9 @@ def test_a_family_without_quota_leads_to_another_family():
 
     assert suggestion == (
         "Azure has no quota for worker-0, Standard_B2als_v2 in westeurope "
-        "(OperationNotAllowed). Standard_D2as_v5 is "
-        "as large or larger: pulumi config set --path hostSizes.worker-0 "
-        "Standard_D2as_v5 -s dev, "
-        "then make up CLOUD=azure"
+        "(OperationNotAllowed). Standard_D2as_v5 is at least as large. To use it, run: "
+        "pulumi config set --path hostSizes.worker-0 Standard_D2as_v5 -s dev, then "
+        "make up CLOUD=azure"
     )
 
 
@@ -108,9 +107,8 @@ def test_other_errors_are_no_missing_capacity(urn, message):
             "worker-2",
             {},
             "Azure has no capacity for worker-2, Standard_D4as_v5 in zone 3 of "
-            "westeurope (AllocationFailed). "
-            "Standard_D4s_v5 is as large or larger: "
-            "pulumi config set --path hostSizes.worker-2 Standard_D4s_v5 "
+            "westeurope (AllocationFailed). Standard_D4s_v5 is at least as large. To "
+            "use it, run: pulumi config set --path hostSizes.worker-2 Standard_D4s_v5 "
             f"-s prod, {AGAIN}",
         ),
         (
@@ -124,17 +122,16 @@ def test_other_errors_are_no_missing_capacity(urn, message):
             "net-jump",
             {},
             "Azure has no capacity for net-jump, Standard_B2ats_v2 in westeurope "
-            "(AllocationFailed). Standard_D2as_v5 "
-            "is as large or larger: pulumi config set --path jumpSize "
-            f"Standard_D2as_v5 -s prod, {AGAIN}",
+            "(AllocationFailed). Standard_D2as_v5 is at least as large. To use it, "
+            f"run: pulumi config set --path jumpSize Standard_D2as_v5 -s prod, {AGAIN}",
         ),
         (
             "registry",
             {"registryKind": "blob"},
             "Azure has no capacity for registry, Standard_B2als_v2 in westeurope "
-            "(AllocationFailed). Standard_D2as_v5 "
-            "is as large or larger: pulumi config set --path registrySize "
-            f"Standard_D2as_v5 -s prod, {AGAIN}",
+            "(AllocationFailed). Standard_D2as_v5 is at least as large. To use it, "
+            "run: pulumi config set --path registrySize Standard_D2as_v5 -s prod, "
+            f"{AGAIN}",
         ),
     ],
     ids=["own size", "last size", "jump host", "registry"],

@@ -149,7 +149,7 @@ def test_down_with_the_name_of_an_application_removes_nothing(provider):
 )
 @pytest.mark.parametrize("action", ["up", "down"])
 def test_a_name_must_be_a_label(action, name):
-    with pytest.raises(operate.ToolError, match="at most 30 small letters"):
+    with pytest.raises(operate.ToolError, match="at most 30 lowercase letters"):
         run(None, action, name)
 
 
@@ -159,7 +159,7 @@ def test_a_protected_stack_is_refused(provider):
 
 
 def test_a_stack_without_sites_is_refused(provider):
-    with pytest.raises(operate.ToolError, match="add the setting sites"):
+    with pytest.raises(operate.ToolError, match="Add the setting sites"):
         run(open_dev(provider, OUTPUTS | {"sites": []}), "up", "pr-2")
 
 

@@ -167,8 +167,11 @@ def test_what_cosign_oras_and_helm_pushed_stays_and_goes_with_its_image(
     head, *rows, undated, unattached, deleted = capsys.readouterr().out.splitlines()
     assert head.split() == ["repository", "digest", "kind", "built", "belongs", "to"]
     assert len(rows) == len(RECORDED["goes"])
-    assert undated == "Keeping 1 image without a real build date."
-    assert unattached == "Keeping 2 artifacts without an image here, such as charts."
+    assert undated == "Keeping 1 image whose build date is unknown."
+    assert (
+        unattached
+        == "Keeping 2 artifacts not attached to an image in this registry, such as Helm charts."
+    )
     assert deleted == (
         "Deleted 2 images, 5 manifest lists, 9 signatures, 2 attestations, 2 SBOMs."
     )
@@ -233,7 +236,7 @@ def test_an_image_without_its_configuration_stays(registry, capsys):
 
     assert list_digests(registry) == {image}
     assert capsys.readouterr().out.splitlines() == [
-        "Keeping 1 image without a real build date.",
+        "Keeping 1 image whose build date is unknown.",
         f"Otherwise, registry {registry.address} has only images that are needed, "
         "or newer than 2026-12-01.",
     ]
@@ -287,7 +290,9 @@ def test_a_registry_of_the_programs_own_is_none_of_ours():
         states.make_resource("docker:index/registryImage:RegistryImage"),
     )
 
-    with pytest.raises(operate.ToolError, match=r"^Stack prod has no registry of ours"):
+    with pytest.raises(
+        operate.ToolError, match=r"^Stack prod has no registry that azure-swarm manages"
+    ):
         clean_registry.run(open_stack(pulumi), "30", _NOW)
 
 
@@ -455,7 +460,10 @@ def test_nothing_goes_while_a_host_is_silent(registry, provider, host):
 
     with pytest.raises(
         operate.ToolError,
-        match=rf"^Nothing is deleted until stack dev says .*'make wake'.*{host}",
+        match=(
+            "^Nothing was deleted, because the images that stack dev uses .*'make "
+            f"wake'.*{host}"
+        ),
     ):
         _clean_with_hosts(registry, provider, _list_hosts())
 
@@ -467,7 +475,8 @@ def test_a_stack_that_hides_a_spec_is_asked(registry, provider):
     provider.machines.stop("manager-0")
 
     with pytest.raises(
-        operate.ToolError, match=r"^Nothing is deleted until stack prod"
+        operate.ToolError,
+        match=r"^Nothing was deleted, because the images that stack prod",
     ):
         _clean_with_hosts(registry, provider, other=[*_list_hosts(), hidden])
 

@@ -160,10 +160,9 @@ def test_up_fails_if_an_address_does_not_answer(succeeded, code, monkeypatch, ca
                 f"{HOST_URN}worker-1-0a1b2c", 'Code="SkuNotAvailable" Message="no"'
             ),
             "Azure has no capacity for worker-1, Standard_B2als_v2 in westeurope "
-            "(SkuNotAvailable). "
-            "Standard_D2as_v5 is as large or larger: "
-            "sandbox/run pulumi config set --path hostSizes.worker-1 "
-            "Standard_D2as_v5 -s dev, then make up\n",
+            "(SkuNotAvailable). Standard_D2as_v5 is at least as large. To use it, run: "
+            "sandbox/run pulumi config set --path hostSizes.worker-1 Standard_D2as_v5 "
+            "-s dev, then make up\n",
         ),
         (pulumi_cli.Error("urn:m", "no"), ""),
     ],
@@ -307,10 +306,9 @@ def test_a_refresh_is_refused_if_the_hosts_are_unreachable():
 
     assert pulumi.commands == ["stack select --create"]
     assert str(caught.value) == (
-        f"{BLOCKED}, so a refresh cannot say what runs there. "
-        "Check that operatorNetworks contains your address, and "
-        "that the VPN and the jump host are up. If the jump host is down, run "
-        "'make recover CLOUD=azure'."
+        f"{BLOCKED}, so a refresh cannot read the state of the swarm. Check that "
+        "operatorNetworks contains your IP address, and that the VPN and the jump host "
+        "are up. If the jump host is down, run 'make recover CLOUD=azure'."
     )
 
 
@@ -438,7 +436,7 @@ def test_a_state_that_lost_the_swarm_is_a_finding_and_explained(machines, capsys
 
     assert doctor.run(open_stack(pulumi, AZURE, connect_to(machines)), False) == 1
     assert capsys.readouterr().out.startswith(
-        "1. The state does not contain manager-0, but the outputs do."
+        "1. Pulumi's state does not contain manager-0, but the stack's outputs do."
     )
     with pytest.raises(
         operate.ToolError, match="has no swarm, but its outputs list 1 node:"

@@ -30,7 +30,7 @@ D4 = "Standard_D4as_v5"
 B2 = "Standard_B2als_v2"
 PRICES = settings_files.read_prices()
 EXAMPLE = """\
-WORKERS, WITH DISKS   USD A MONTH   (20 tasks of 0.36 processors and 1.4 GiB, and 15% more; one host may be lost)
+WORKERS, WITH DISKS   USD A MONTH   (20 tasks of 0.36 vCPUs and 1.4 GiB, and 15% more; one host may be lost)
 9 x Standard_D4as_v5         1222   today
 6 x Standard_D2as_v5          438   the cheapest
 4 x Standard_D4as_v5          543
@@ -214,8 +214,9 @@ def test_too_few_workers_today_are_named(run):
     _, text = run(make_example(workers=3))
 
     assert (
-        "Today's hosts are not enough: no host has room for a task of shop_web" in text
-    )
+        "The current hosts do not have enough capacity: no host has capacity for a "
+        "task of shop_web"
+    ) in text
 
 
 def test_tasks_are_spread_and_not_packed(ask):
@@ -291,7 +292,10 @@ def test_a_preference_crowds_the_only_host_with_a_label(ask):
     spread = [{"Spread": {"SpreadDescriptor": "node.labels.rack"}}]
     stack.add("web", 8, reserves=(0.2, 0), Constraints=ON_WORKERS, Preferences=spread)
 
-    assert "worker-0 needs more than its base speed" in ask(stack)["today"]["shortage"]
+    assert (
+        "worker-0 needs more than the baseline CPU performance of its burstable size"
+        in ask(stack)["today"]["shortage"]
+    )
 
 
 def test_b_sizes_count_with_their_base_speed(ask):
@@ -324,8 +328,8 @@ def test_the_storage_host_stays_and_its_service_is_lost_with_it(ask):
     report = ask(stack)
 
     assert report["cheapest"]["workers"] == {"Standard_E2as_v5": 4}
-    assert "Tied to worker-3, and lost with it: db." in report["notes"]
-    assert "worker-3 stays, since storageHost" in report["notes"][-1]
+    assert "Pinned to worker-3, and down if that host fails: db." in report["notes"]
+    assert "worker-3 cannot be removed, since storageHost" in report["notes"][-1]
 
 
 def test_a_drained_worker_takes_no_tasks(ask):
@@ -349,7 +353,7 @@ def test_small_managers_are_spared_and_do_not_call_for_many_workers(ask):
 
     assert report["cheapest"]["workers"] == {D2: 6}
     assert report["cheapest"]["sparesManagers"]
-    assert "add the constraint node.role == worker" in report["notes"][-1]
+    assert "Add the constraint node.role == worker" in report["notes"][-1]
 
 
 def test_a_stack_without_workers_may_need_none(run):
@@ -370,16 +374,16 @@ def test_requests_need_a_second_worker(ask, spec, workers):
     report = ask(stack)
 
     assert report["settings"] == {"workers": workers, "workerSize": "Standard_B2ats_v2"}
-    assert "While the only manager is lost" in report["notes"][1]
+    assert "While the only manager is down" in report["notes"][1]
 
 
 @pytest.mark.parametrize(
     ("service", "reason"),
     [
-        ({"reserves": (0, 300)}, "no host has room for a task of web"),
+        ({"reserves": (0, 300)}, "no host has capacity for a task of web"),
         (
             {"use": (3, 0), "Constraints": ["node.role == manager"]},
-            "no host has room for a task of web",
+            "no host has capacity for a task of web",
         ),
         ({"Constraints": ["node.labels.a == b"]}, "leave a task of web without a host"),
     ],
@@ -391,7 +395,7 @@ def test_if_nothing_fits_the_service_is_named(run, service, reason):
     code, text = run(stack)
 
     assert code == 1
-    assert "No workers are enough: even with 12 x Standard_E32as_v5, " in text
+    assert "More workers would not help. Even with 12 x Standard_E32as_v5, " in text
     assert reason in text.splitlines()[-1]
     assert "make up" not in text
 
@@ -401,7 +405,9 @@ def test_a_size_without_a_price_is_still_counted(run):
 
     assert "4 x Standard_D4s_v6       unknown\n" in text
     assert "6 x Standard_D2as_v5          438   the cheapest" in text
-    assert "Our list has no price for Standard_D4s_v6 or its disk." in text
+    assert (
+        "The built-in price list has no price for Standard_D4s_v6 or its disk." in text
+    )
 
 
 def test_arm_workers_get_no_other_processors(ask):
@@ -424,7 +430,7 @@ def test_workers_of_several_sizes_are_priced_one_by_one(run):
     _, text = run(make_example(host_sizes={"worker-8": D2}))
 
     assert f"8 x {D4} + 1 x {D2}   1159   today" in text
-    assert "take the workers out of hostSizes" in text
+    assert "Remove the workers from hostSizes" in text
 
 
 def test_the_history_of_prometheus_comes_before_that_of_the_tasks(ask):
@@ -445,7 +451,7 @@ def test_what_cannot_be_measured_is_said(ask):
 
     assert ask(stack)["notes"][:3] == [
         "The tasks on worker-1 are not measured: Host 'worker-1' does not answer.",
-        "Prometheus gives no history: wget: server returned error.",
+        "The usage history could not be read from Prometheus: wget: server returned error.",
         "Not measured, so only reservations count: monitoring_prometheus.",
     ]
 
@@ -465,7 +471,9 @@ def test_a_stack_must_be_deployed():
 def test_a_stack_must_be_awake(monkeypatch):
     test_power.replace_switch(monkeypatch).stopped = {"manager-0"}
 
-    with pytest.raises(operate.ToolError, match="manager-0 is stopped: 'make recover'"):
+    with pytest.raises(
+        operate.ToolError, match=r"manager-0 is stopped\. Run 'make recover'"
+    ):
         fit.run(open_stack(test_power.make_stack()))
 
 

@@ -197,7 +197,7 @@ def test_a_scheduled_job_runs_now_and_leaves_nothing_to_change(capsys):
         [0, 0],
         ["complete"] * 4,
     )
-    assert lines[0] == "shop_cleanup runs now, and then by its schedule again."
+    assert lines[0] == "shop_cleanup will run now, and then continue on its schedule."
     assert lines[-1] == "The run of shop_cleanup has succeeded."
     assert (provider.find_drift(job), provider.read(job)) == ({}, job)
 
@@ -227,7 +227,7 @@ def test_nobody_waits_for_a_run_on_a_host_that_is_down():
         provider.swarm.objects.orchestrator.step = lambda: None
         provider.machines.kill("worker-0")
 
-    with pytest.raises(kit.ResourceError, match="has lost its host"):
+    with pytest.raises(kit.ResourceError, match="its host went down"):
         run_job(provider, lose_host)
 
 
@@ -243,7 +243,8 @@ def test_nobody_waits_for_a_run_that_another_write_has_ended(capsys):
             run_job(provider, write)
 
     assert (
-        "shop_cleanup is in the middle of a run: that stops" in capsys.readouterr().out
+        "shop_cleanup is currently running. That run will be stopped"
+        in capsys.readouterr().out
     )
 
 

@@ -125,7 +125,7 @@ def test_keys_that_the_program_brings_are_left_to_its_owner(world):
     del state.list_entries(world.pulumi.export)[0]
     world.pulumi.read_only = True
 
-    with pytest.raises(operate.ToolError, match="brings its own SSH keys"):
+    with pytest.raises(operate.ToolError, match="supplies its own SSH keys"):
         rotate_keys.run(world.open_stack())
 
 
@@ -138,5 +138,5 @@ def test_a_programs_own_machine_is_not_shut_out(world):
     state.list_entries(world.pulumi.export).append(own)
     world.pulumi.read_only = True
 
-    with pytest.raises(operate.ToolError, match="would shut you out of database,"):
+    with pytest.raises(operate.ToolError, match="would lock you out of database,"):
         rotate_keys.run(world.open_stack())

@@ -211,7 +211,7 @@ def test_arguments_stay_as_typed(words, arguments, monkeypatch):
     ("cmd", "words"), [(" ", []), ("", ["--"]), ("", ["ls"]), ("ls", ["--", "ls"])]
 )
 def test_there_must_be_one_command(cmd, words):
-    with pytest.raises(operate.ToolError, match="There must be one command"):
+    with pytest.raises(operate.ToolError, match="Give exactly one command"):
         run.run(open_stack(test_sessions.make_stack()), "web", cmd, words)
 
 

@@ -111,7 +111,10 @@ def test_a_host_that_sleeps_is_named_when_ssh_fails(home, monkeypatch, capsys):
     test_power.replace_switch(monkeypatch).stopped = {"worker-0"}
 
     assert ssh.run(open_stack(test_power.make_stack()), "worker-0", "true") == 255
-    assert capsys.readouterr().err == "worker-0 is stopped: 'make recover' starts it.\n"
+    assert (
+        capsys.readouterr().err
+        == "worker-0 is stopped. Run 'make recover' to start it.\n"
+    )
 
 
 def test_no_key_is_left_when_the_terminal_is_closed(home):
@@ -175,7 +178,7 @@ def test_a_task_that_is_not_healthy_yet_has_a_shell(home):
 
 def test_a_service_that_the_swarm_has_lost_leads_into_no_other_container():
     with pytest.raises(
-        operate.ToolError, match=r"^The swarm has no service shop_web: "
+        operate.ToolError, match=r"^The swarm has no service shop_web\. "
     ):
         exec.run(open_stack(make_stack(), connect=deploy(["shop_api"])), "web", "")
 
@@ -291,7 +294,7 @@ def test_a_docker_context_of_somebody_else_stays(home):
     (home / "engine").write_text("tcp://build.example.org:2376\n")
 
     with pytest.raises(
-        operate.ToolError, match="azure-swarm-dev exists already and leads to tcp:"
+        operate.ToolError, match="azure-swarm-dev already exists and points to tcp:"
     ):
         context.run(open_stack(make_stack()))
     ssh_config.run(open_stack(make_stack()))

@@ -114,7 +114,7 @@ def test_the_text_has_one_command_and_then_the_symptoms():
         "   - Node worker-0 is down: the managers do not hear from it.",
         "   - 1 task of service shop_db cannot be scheduled.",
         "   - Task shop_web.1 keeps restarting: it has failed 3 times.",
-        "   - http://a/ (shop_web:80) does not answer: no answer: timed out.",
+        "   - http://a/ (shop_web:80) does not respond: no answer: timed out.",
     ]
 
 
@@ -149,7 +149,7 @@ def test_an_interrupted_disk_move_is_a_symptom_of_the_host_that_it_left():
 
     (symptoms,) = _summarize(observation).values()
 
-    assert "Service shop_db waits for the disk with the volumes." in symptoms
+    assert "Service shop_db is waiting for the data disk." in symptoms
     assert (
         "Drift of node worker-1 labels: expected none, found storage=true." in symptoms
     )
@@ -173,7 +173,7 @@ def test_only_a_full_data_disk_explains_failing_services(used, findings):
 
     summary = _summarize(_observe("ready", ["failed"] * 3, hosts=hosts))
 
-    assert next(iter(summary)) == f"The disk with the volumes is {used:.0%} full."
+    assert next(iter(summary)) == f"The data disk is {used:.0%} full."
     assert len(summary) == findings
 
 
@@ -226,7 +226,7 @@ def test_a_hanging_engine_costs_one_timeout(monkeypatch):
 
     first, *_ = doctor.examine(inspection.observe(stack))
 
-    assert first.what == "The engine of host worker-0 does not answer."
+    assert first.what == "The engine of host worker-0 does not respond."
     assert durations == [pytest.approx(CONNECT_SECONDS, abs=1)]
 
 

@@ -175,8 +175,8 @@ def test_an_unreachable_host_is_recreated():
         doctor.check_connections(samples.make_observation(hosts=hosts))
     ) == Finding(
         "Host worker-0 is unreachable.",
-        "No answer. If the machine is gone, a refresh removes it from the state, "
-        "and an up creates a new one.",
+        "No answer. If the machine was deleted, 'refresh' removes it from the state, "
+        "and 'up' creates a new one.",
         RECREATE,
     )
 
@@ -190,7 +190,7 @@ def test_a_silent_engine_is_restarted():
     assert take_only(
         doctor.check_connections(samples.make_observation(hosts=hosts))
     ) == Finding(
-        "The engine of host worker-0 does not answer.",
+        "The engine of host worker-0 does not respond.",
         "No engine.",
         "make ssh HOST=worker-0 CMD='sudo systemctl restart docker'",
     )
@@ -208,10 +208,9 @@ def test_if_no_host_is_reachable_the_connection_is_suspected():
     ) == Finding(
         "No host is reachable.",
         "The first error: Jump host is gone. A blocked connection is more likely than "
-        "the loss of every machine: this "
-        "machine's address is missing from operatorNetworks, a VPN is down, "
-        "or the jump host is. The swarm may be "
-        "fine.",
+        "the loss of every machine, so the swarm may be fine. Check that "
+        "operatorNetworks contains this machine's IP address, and that your VPN and "
+        "the jump host are up.",
         "ssh-keyscan -T 5 20.1.2.3",
     )
 
@@ -252,7 +251,8 @@ def test_a_leave_that_takes_too_long_was_interrupted(seconds, found):
 
     expected = Finding(
         "Host manager-0 has refused new connections for 20 minutes.",
-        "Its leave was interrupted, and the file that marks it as leaving was left behind.",
+        "Its removal from the swarm was interrupted, and the file that marks it as "
+        "leaving was left behind.",
         "make ssh HOST=manager-0 CMD='sudo rm /run/azure-swarm/leaving'",
     )
     assert findings == ([expected] if found else [])
@@ -382,9 +382,9 @@ def test_a_refused_login_is_found_with_the_registrys_answer():
             samples.make_observation(refused_logins={"r.io": "unauthorized"})
         )
     ) == Finding(
-        "Registry r.io refuses the login of the services.",
-        "It answers: unauthorized. Running tasks continue, "
-        "but a node without a copy of an image cannot pull it.",
+        "Registry r.io rejects the services' credentials.",
+        "It responds: unauthorized. "
+        "Running tasks continue, but a node without a copy of an image cannot pull it.",
         RECREATE,
     )
 
@@ -394,7 +394,7 @@ def test_a_refused_login_is_found_with_the_registrys_answer():
     [
         (
             "pending",
-            "An upgrade, usually of the kernel or Docker, takes effect after it.",
+            "An upgrade, usually of the kernel or Docker, takes effect only after a reboot.",
         ),
         (
             "interrupted",

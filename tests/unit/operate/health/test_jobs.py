@@ -163,7 +163,7 @@ def test_failed_runs_are_one_finding_with_the_output_of_the_last():
 def test_a_run_that_has_lost_its_host_has_failed():
     (finding,) = doctor.examine(observe(make_task("orphaned")))
 
-    assert finding.why.startswith("It lost its host.")
+    assert finding.why.startswith("Its host went down.")
 
 
 @pytest.mark.parametrize("tasks", [[], [make_task("complete", YESTERDAY)]])
@@ -186,7 +186,7 @@ def test_a_run_that_hangs_holds_up_the_next():
     (finding,) = doctor.examine(observe(make_task("running"), schedule="0 * * * *"))
 
     assert "at 04:00 today (UTC) is overdue" in finding.what
-    assert finding.why.startswith("That of 03:00 today has not ended.")
+    assert finding.why.startswith("The run of 03:00 today has not ended.")
     assert finding.command.startswith("make logs SERVICE=shop_cleanup")
 
 

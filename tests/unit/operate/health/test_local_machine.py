@@ -62,7 +62,8 @@ def test_an_ordinary_machine_needs_no_command():
             {"refusal": PermissionError(), "engine": {}},
             Condition(
                 "Docker",
-                "ann may not use it: run this, then log in again",
+                "ann does not have permission to use it. "
+                "Run this command, then log in again",
                 "sudo usermod -aG docker ann",
             ),
         ),
@@ -120,7 +121,10 @@ def test_an_ordinary_machine_needs_no_command():
         ),
         (
             {"ipvs": ""},
-            Condition("IPVS", "none: the sandbox's nodes balance by packet filter"),
+            Condition(
+                "IPVS",
+                "none, so the sandbox's nodes use packet filter rules for load balancing",
+            ),
         ),
         (
             {"dropping": None},

@@ -47,8 +47,8 @@ def observe(port, tasks, answer="not ready", **desired):
         (INGRESS, [samples.make_task("starting")], "passed its health check", LOGS),
         (INGRESS, [UNHEALTHY], "passed its health check", LOGS),
         (ON_HOST, [ON_MANAGER], "runs only on manager-0, to which", "make up"),
-        (INGRESS, [samples.make_task()], "older than the port", RESTART),
-        (ON_HOST, [ATTACHED], "older than the port", RESTART),
+        (INGRESS, [samples.make_task()], "before the port was added", RESTART),
+        (ON_HOST, [ATTACHED], "before the port was added", RESTART),
         (INGRESS, [ATTACHED], "must listen on 0.0.0.0", LOGS),
         (ON_HOST, [WITH_PORT], "must listen on 0.0.0.0", LOGS),
     ],
@@ -90,7 +90,7 @@ def test_a_service_may_have_lost_its_port():
 def test_hosts_that_leave_do_not_blame_the_service():
     (finding,) = port_checks.check_ports(observe(INGRESS, [ATTACHED], "leaving"))
 
-    assert finding.why == "The hosts' readiness answers: worker-0: leaving."
+    assert finding.why == "The hosts' readiness probes report: worker-0: leaving."
 
 
 def test_a_manager_in_the_pool_serves_a_port():
@@ -120,5 +120,5 @@ def test_an_address_that_does_not_answer_is_found():
 
     assert (
         finding.what
-        == "http://a/ (shop_web:80) does not answer: 503 Service Unavailable."
+        == "http://a/ (shop_web:80) does not respond: 503 Service Unavailable."
     )

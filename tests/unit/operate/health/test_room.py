@@ -81,10 +81,12 @@ def test_full_hosts_come_with_the_number_of_workers_that_is_enough():
     seen = observe(make_spec(12, Constraints=["node.role == worker"]))
 
     assert doctor.make_text(seen, doctor.examine(seen)).startswith(
-        "1. Service shop_web has filled the hosts: 12 tasks wanted, 9 fit.\n"
-        "   A worker has room for 3, and nothing adds hosts by itself: "
-        "set workers to 4, or lower the range in azure-swarm.replicas.\n"
-        "   > sandbox/run pulumi config set workers 4 -s dev && make up\n\n1 finding"
+        "1. Service shop_web cannot scale further, because the hosts are full: 12 "
+        "tasks wanted, 9 fit.\n   A worker has capacity for 3, and hosts are not added "
+        "automatically. Set workers to 4, or lower the range in "
+        "azure-swarm.replicas.\n   > sandbox/run pulumi config set workers 4 -s dev && "
+        "make up\n\n"
+        "1 finding"
     )
 
 

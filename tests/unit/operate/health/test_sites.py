@@ -37,7 +37,7 @@ BLOG = "blog.example.org"
 HERE = "127.0.0.1"
 LOGS = pathlib.Path(__file__).with_name("logs")
 RESTART = "make restart SERVICE=sites_certificates"
-STALE = "A proxy does not have the routes of the last up."
+STALE = "A proxy does not have the routes of the last deployment."
 
 
 @pytest.fixture(autouse=True)
@@ -166,7 +166,10 @@ def test_up_waits_until_all_proxies_have_the_routes(proxy):
         (lambda proxy: proxy.certify(SHOP, issuer=SHOP), "none yet"),
         (lambda proxy: proxy.certify(SHOP, days_left=-1), "expired"),
         (lambda proxy: proxy.statuses.update({f"{SHOP}/": 502}), "502 Bad Gateway"),
-        (lambda proxy: proxy.close(), "The proxies do not answer: connection refused."),
+        (
+            lambda proxy: proxy.close(),
+            "The proxies do not respond: connection refused.",
+        ),
     ],
     ids=["old routes", "no routes", "self-signed", "expired", "no service", "no proxy"],
 )
@@ -187,7 +190,7 @@ def test_up_does_not_wait_for_a_name_that_leads_elsewhere(proxy, dns, capsys):
     output = capsys.readouterr()
     assert "Waiting" not in output.err
     assert output.out.endswith(
-        "NAME               TYPE  VALUE      DNS HAS NOW\n"
+        "NAME               TYPE  VALUE      CURRENT DNS\n"
         "blog.example.org.  A     127.0.0.1  nothing\n"
         "shop.example.org.  A     127.0.0.1  127.0.0.1, 2001:db8::1\n"
     )
@@ -361,7 +364,7 @@ def test_silent_proxies_are_one_finding(proxy):
     proxy.close()
 
     assert [finding.what for finding in examine(make_pulumi(proxy))] == [
-        f"The proxies at {HERE} do not answer: connection refused."
+        f"The proxies at {HERE} do not respond: connection refused."
     ]
 
 
@@ -372,7 +375,7 @@ def test_doctor_finds_a_site_whose_service_does_not_answer(proxy):
     (finding,) = examine(make_pulumi(proxy))
 
     assert (
-        finding.what == f"https://{SHOP} (shop_web) does not answer: 502 Bad Gateway."
+        finding.what == f"https://{SHOP} (shop_web) does not respond: 502 Bad Gateway."
     )
     assert finding.command == "make logs SERVICE=shop_web"
 
@@ -404,7 +407,7 @@ def test_doctor_finds_a_port_443_that_speaks_no_tls(proxy):
     (finding,) = examine(make_pulumi(proxy))
 
     assert finding.what.startswith(
-        f"https://{SHOP} (shop_web) does not answer: no answer"
+        f"https://{SHOP} (shop_web) does not respond: no answer"
     )
 
 
@@ -503,7 +506,8 @@ def test_nobody_expects_a_certificate_that_no_authority_gives(proxy, name, capsy
     pulumi = make_pulumi(proxy, f"https://{name}")
 
     assert deployed.wait_and_show(open_stack(pulumi), 0) == 0
-    assert "none: no authority certifies it\n\ncurl --noproxy '*' --insecure " in (
-        capsys.readouterr().out
+    assert (
+        "none: no CA issues certificates for this name\n\ncurl --noproxy '*' --insecure "
+        in (capsys.readouterr().out)
     )
     assert examine(pulumi) == []

@@ -26,8 +26,9 @@ def test_an_empty_worker_is_a_hint_and_nothing_wrong():
     text = doctor.make_text(observe(["worker-0", "worker-0"]), [])
 
     assert text.startswith(
-        "Hint: No replicated service runs on worker-1, since swarm moves no running "
-        "task: 'make restart SERVICE=shop_web' spreads that service.\n\n"
+        "Hint: No replicated service runs on worker-1, because swarm does not move "
+        "running tasks. Run 'make restart SERVICE=shop_web' to rebalance that "
+        "service.\n\n"
         "Nothing is wrong: "
     )
 

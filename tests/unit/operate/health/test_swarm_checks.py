@@ -28,9 +28,9 @@ def test_nodes_that_the_state_has_lost_are_taken_over_by_an_up():
     observation = samples.make_observation(lost_nodes=["manager-0", "worker-0"])
 
     assert take_only(swarm_checks.check_state(observation)) == Finding(
-        "The state does not contain manager-0, worker-0, but the outputs do.",
-        "A refresh removes nodes that it cannot reach. "
-        "An up takes over those that still run, and creates the others.",
+        "Pulumi's state does not contain manager-0, worker-0, but the stack's outputs do.",
+        "'refresh' removes unreachable nodes from the state. "
+        "'up' adopts the nodes that are still running, and recreates the others.",
         "make up",
     )
 
@@ -50,11 +50,10 @@ def test_a_lost_quorum_is_recovered_on_a_surviving_manager():
 
     assert take_only(swarm_checks.check_quorum(observation)) == Finding(
         "The swarm has lost its quorum.",
-        "1 of 3 managers can be reached (no leader). "
-        "Without a majority nothing can be changed, but tasks keep "
-        "running. Bring manager-1 or manager-2 back. If they are lost for good, "
-        "let manager-0 continue alone, then "
-        "refresh and up.",
+        "1 of 3 managers can be reached (no leader). Without a majority nothing can be "
+        "changed, but tasks keep running. Bring manager-1 or manager-2 back. If they "
+        "are permanently lost, let manager-0 continue alone, then run 'refresh' and "
+        "'up'.",
         "make ssh HOST=manager-0 CMD='docker swarm init --force-new-cluster "
         "--advertise-addr 10.0.0.1 > /dev/null'",
     )
@@ -77,7 +76,7 @@ def test_managers_that_do_not_answer_are_no_lost_quorum(hosts, command):
 
     finding = take_only(swarm_checks.check_quorum(observation))
 
-    assert (finding.what, finding.command) == ("No manager answers: Gone.", command)
+    assert (finding.what, finding.command) == ("No manager responds: Gone.", command)
 
 
 def test_an_unreachable_manager_is_found_with_the_remaining_quorum():
@@ -88,8 +87,8 @@ def test_an_unreachable_manager_is_found_with_the_remaining_quorum():
         swarm_checks.check_managers(change_swarm(nodes=managers))
     ) == Finding(
         "The other managers cannot reach manager-2.",
-        "If the machine is gone, a refresh removes "
-        "it from the state, and an up creates a new one.",
+        "If the machine was deleted, 'refresh' removes it from the state, and 'up' "
+        "creates a new one.",
         RECREATE,
         ("Quorum: 3 managers, 2 reachable, leader manager-0; 0 may be lost.",),
     )
@@ -104,8 +103,8 @@ ELECTED = "A leader has just been elected and has not heard from it yet."
         (
             samples.make_host("worker-0"),
             "down",
-            "Its machine answers over SSH. Its engine, "
-            "or its connection to the managers, has failed.",
+            "Its machine responds over SSH. "
+            "Its engine, or its connection to the managers, has failed.",
             "make ssh HOST=worker-0 CMD='sudo systemctl restart docker'",
         ),
         (samples.make_host("worker-0"), "unknown", ELECTED, "make doctor"),
@@ -119,7 +118,8 @@ ELECTED = "A leader has just been elected and has not heard from it yet."
         (
             samples.make_host("worker-1"),
             "down",
-            "The state does not contain it: its machine is gone and has left it behind.",
+            "This node is orphaned. "
+            "It is not in Pulumi's state, and its VM no longer exists.",
             "make ssh HOST=manager-0 CMD='docker node rm --force id-worker-0'",
         ),
     ],
@@ -179,8 +179,8 @@ def test_drift_is_reverted_by_refresh_and_up():
 
     assert take_only(swarm_checks.check_drift(observation)) == Finding(
         "Drift of service shop_web Mode.Replicated.Replicas: expected 1, found 3.",
-        "Someone changed it by hand, or an up failed or was interrupted. A refresh "
-        "records it, and an up deploys your checkout over it.",
+        "Someone changed it by hand, or a deployment failed or was interrupted. "
+        "'refresh' records the change, and 'up' overwrites it with your checkout.",
         RECREATE,
     )
 
@@ -200,11 +200,11 @@ def test_nodes_and_services_that_the_state_does_not_contain_are_removed():
 
     assert [(finding.what, finding.command) for finding in findings] == [
         (
-            "The state does not contain node extra-0.",
+            "Pulumi's state does not contain node extra-0.",
             "make ssh HOST=manager-0 CMD='docker node update --availability drain extra-0'",
         ),
         (
-            "The state does not contain service extra.",
+            "Pulumi's state does not contain service extra.",
             "make ssh HOST=manager-0 CMD='docker service rm extra'",
         ),
     ]
@@ -220,9 +220,9 @@ def test_living_services_and_nodes_that_the_state_has_lost_are_taken_over():
     )
 
     assert take_only(swarm_checks.check_drift(observation)) == Finding(
-        "The state does not contain service shop_web.",
+        "Pulumi's state does not contain service shop_web.",
         "It belongs to an application of this environment. "
-        "An up takes it over if examples/shop/compose.yaml has it.",
+        "'up' adopts it if examples/shop/compose.yaml declares it.",
         "make up",
     )
 
@@ -291,7 +291,9 @@ def test_a_host_that_left_by_hand_joins_again(node_state):
     )
 
     assert take_only(swarm_checks.check_nodes(observation)) == Finding(
-        "Host worker-0 has left the swarm.", "An up lets it join again.", RECREATE
+        "Host worker-0 has left the swarm.",
+        "'up' joins it to the swarm again.",
+        RECREATE,
     )
 
 
@@ -305,9 +307,9 @@ def test_the_constraint_of_an_interrupted_leave_is_removed():
     )
 
     assert take_only(swarm_checks.check_constraints(observation)) == Finding(
-        "Service shop_web is kept off worker-0.",
-        "A node's leave was interrupted, and the constraint that moved its tasks away "
-        "was left behind.",
+        "A leftover constraint keeps service shop_web off worker-0.",
+        "A node's removal was interrupted, and the constraint that moved its tasks "
+        "away was left behind.",
         "make ssh HOST=manager-0 CMD='docker service update -d --constraint-rm "
         r"'\''node.id!=id-worker-0'\'' shop_web'",
     )
@@ -368,7 +370,7 @@ def test_a_failed_update_is_found_with_the_swarms_message(files, source, command
         )
     ) == Finding(
         "The update of service shop_web is rollback_completed.",
-        f"The swarm says: rollback completed. Fix the image or the file{source}.",
+        f"The swarm says: rollback completed. Fix the image or the compose file{source}.",
         command,
     )
 
@@ -400,9 +402,9 @@ def test_a_restart_loop_is_found_with_the_last_output():
 
     assert finding == Finding(
         "Task shop_web.1 keeps restarting: it has failed 3 times.",
-        "The last one ended with: task: non-zero exit (3). Fix the image, "
-        "the file (services.web in "
-        "examples/shop/compose.yaml), or what the service depends on.",
+        "The last task ended with: task: non-zero exit (3). Fix the image, the compose "
+        "file (services.web in examples/shop/compose.yaml), or what the service "
+        "depends on.",
         "${EDITOR:-vi} examples/shop/compose.yaml && make up",
         ("no database",),
     )
@@ -550,13 +552,13 @@ def end_server(ended, condition):
 
 @pytest.mark.parametrize(
     ("ended", "condition", "cause"),
-    [("complete", "on-failure", "has ended with 0"), ("shutdown", "none", "A drain")],
+    [("complete", "on-failure", "exited with code 0"), ("shutdown", "none", "A drain")],
 )
 def test_a_server_that_swarm_leaves_down_is_found(ended, condition, cause):
     finding = take_only(swarm_checks.check_failures(end_server(ended, condition)))
 
     assert (finding.what, finding.command) == (
-        "Service shop_web lacks a task, and swarm does not start it again.",
+        "Service shop_web is missing a task, and swarm does not start it again.",
         "make restart SERVICE=shop_web",
     )
     assert cause in finding.why
@@ -641,4 +643,4 @@ def test_a_pending_task_that_would_fit_on_an_empty_node_lacks_room():
 
     finding = take_only(swarm_checks.check_pending_tasks(observation))
 
-    assert "worker-0: has no room beside its other tasks." in finding.why
+    assert "worker-0: has no capacity left beside its other tasks." in finding.why

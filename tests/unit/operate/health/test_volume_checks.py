@@ -33,7 +33,7 @@ def test_a_full_disk_is_to_grow():
     assert disk.FOLDER in host_script.DISKS
     assert examine(hosts=hosts, desired=desired) == [
         (
-            "The disk with the volumes is 90% full.",
+            "The data disk is 90% full.",
             "sandbox/run pulumi config set storageDiskGib 128 -s dev && make up",
         )
     ]
@@ -66,7 +66,7 @@ def test_a_service_that_a_killed_move_has_left_is_one_finding():
 
     assert examine(
         swarm=samples.make_swarm(services=[samples.make_service(spec)], tasks=[task])
-    ) == [("Service shop_web waits for the disk with the volumes.", "make up")]
+    ) == [("Service shop_web is waiting for the data disk.", "make up")]
 
 
 @pytest.mark.parametrize(
@@ -115,7 +115,7 @@ def test_a_volume_in_no_backup_is_found_unless_it_may_be_lost():
 
     assert volume_checks.check_homes in doctor.CHECKS
     assert [item.what for item in found] == [
-        "No backup has volume 'rows' of service shop_web."
+        "Backups do not include volume 'rows' of service shop_web."
     ]
     assert accepted == []
 

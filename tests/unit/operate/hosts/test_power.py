@@ -115,15 +115,15 @@ def test_the_advice_names_the_stopped_machines_and_the_command(switch):
     switch.stopped = {"worker-1"}
     assert (
         find(make_stack()).advice
-        == "worker-1 is stopped: 'make recover CLOUD=azure' starts it"
+        == "worker-1 is stopped. Run 'make recover CLOUD=azure' to start it"
     )
     switch.stopped = {"worker-1", "manager-0"}
     assert (
         find(make_stack()).advice
-        == "manager-0, worker-1 are stopped: 'make recover CLOUD=azure' starts them"
+        == "manager-0, worker-1 are stopped. Run 'make recover CLOUD=azure' to start them"
     )
     switch.stopped = {"jump", "manager-0", "worker-0", "worker-1"}
-    assert find(make_stack()).advice.endswith("'make wake CLOUD=azure' starts them")
+    assert find(make_stack()).advice.endswith("'make wake CLOUD=azure' to start them")
 
 
 @pytest.mark.parametrize(
@@ -211,9 +211,9 @@ def test_a_manager_that_does_not_start_keeps_nothing_else_asleep(switch, key):
     with pytest.raises(operate.ToolError) as caught:
         wake(machines, managers=3, key=key)
 
-    assert (
-        str(caught.value)
-        == "'az vm start' failed: no. manager-2 is stopped: 'make recover' starts it."
+    assert str(caught.value) == (
+        "'az vm start' failed: no. manager-2 is stopped. Run 'make recover' to "
+        "start it."
     )
     assert switch.log == [
         "start manager-0 manager-1 manager-2",
@@ -294,7 +294,9 @@ def test_a_service_runs_after_each_sleep_whatever_its_restart_policy(switch, pol
         lines = wake(machines)
         assert test_revival.list_states(machines)[-1] == "running"
 
-    assert lines[-1] == "Starting shop_web, which its restart policy has left down."
+    assert (
+        lines[-1] == "Starting shop_web, because its restart policy did not restart it."
+    )
 
 
 @pytest.mark.parametrize(
@@ -353,7 +355,8 @@ def test_a_worker_that_does_not_stop_keeps_nothing_else_awake(switch):
     switch.broken = {"worker-0"}
 
     with pytest.raises(
-        operate.ToolError, match=r"no\. What still runs costs money: 'make sleep'"
+        operate.ToolError,
+        match=r"no\. Machines that are still running cost money. Run 'make sleep'",
     ):
         sleep.run(open_stack(make_stack()))
 
@@ -377,7 +380,7 @@ def test_a_protected_stack_is_not_stopped(switch):
 
     with pytest.raises(
         operate.ToolError,
-        match="Stack dev is protected: set protect to false, then make up",
+        match=r"Stack dev is protected\. Set protect to false, and run 'make up' first",
     ):
         sleep.run(open_stack(make_stack(protected)))
 
@@ -417,7 +420,7 @@ def test_up_refresh_status_and_doctor_name_the_command_at_once(switch, capsys):
         raise AssertionError("nothing can answer")
 
     switch.stopped = {"manager-0"}
-    advice = "manager-0 is stopped: 'make recover' starts it"
+    advice = "manager-0 is stopped. Run 'make recover' to start it"
 
     with pytest.raises(operate.ToolError, match=advice):
         up.run(open_stack(make_stack()))
@@ -433,7 +436,10 @@ def test_up_continues_without_a_stopped_worker(switch, capsys):
     switch.stopped = {"worker-0"}
 
     assert up.run(open_stack(make_stack())) == 0
-    assert "worker-0 is stopped: 'make recover' starts it.\n" in capsys.readouterr().err
+    assert (
+        "worker-0 is stopped. Run 'make recover' to start it.\n"
+        in capsys.readouterr().err
+    )
 
 
 def test_a_refresh_needs_the_stopped_worker_and_must_be_forced(switch, monkeypatch):
@@ -442,7 +448,7 @@ def test_a_refresh_needs_the_stopped_worker_and_must_be_forced(switch, monkeypat
 
     with pytest.raises(
         operate.ToolError,
-        match=r"worker-0 is stopped: .* a refresh cannot say what runs there",
+        match=r"worker-0 is stopped. .* a refresh cannot read the state of the swarm",
     ):
         refresh.run(open_stack(make_stack()))
     assert refresh.run(open_stack(make_stack()), force=True) == 0
@@ -543,7 +549,7 @@ def test_a_missing_login_stops_only_the_commands_that_need_it(az):
 def test_a_missing_cli_is_named(monkeypatch):
     monkeypatch.setenv("PATH", "/nowhere")
 
-    with pytest.raises(operate.ToolError, match="Azure's CLI 'az' must be installed"):
+    with pytest.raises(operate.ToolError, match="The Azure CLI 'az' cannot be started"):
         operate.run(AZURE.start(["a"]))
 
 

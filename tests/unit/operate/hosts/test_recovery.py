@@ -44,9 +44,8 @@ def test_the_only_manager_gets_a_new_certificate_and_workers_join_again_with_an_
 
     assert machines.all["manager-0"].state == "active"
     assert str(caught.value) == (
-        "The certificates of worker-0, worker-1 expired while they were stopped: "
-        "'make up' lets them join the swarm "
-        "again."
+        "The certificates of worker-0, worker-1 expired while they were stopped. "
+        "Run 'make up' to join them to the swarm again."
     )
 
 
@@ -73,7 +72,7 @@ def test_which_of_several_managers_continues_is_for_people_to_decide(
 
     with pytest.raises(
         operate.ToolError,
-        match=rf"{names[-1]} expired while .*: 'make doctor' names the way out",
+        match=f"{names[-1]} expired while .* Run 'make doctor' for the recovery steps",
     ):
         wake(machines, managers=managers, key=key)
 
@@ -104,16 +103,17 @@ def test_with_autolock_a_swarm_without_a_quorum_starts_anew():
     finding = find_way_out(hosts, autolock=True)
 
     assert (
-        "If they are lost for good, give this swarm up, since no manager with autolock can continue"
-        in finding.why
-    )
+        "If they are permanently lost, abandon this swarm, because a manager with "
+        "autolock cannot continue"
+    ) in finding.why
     assert finding.command == f"{LEAVE.format(0)}make refresh FORCE=1 && make up"
 
 
 def test_the_only_manager_gets_a_new_certificate():
     assert find_way_out([samples.make_expired_host("manager-0")]) == Finding(
         "The swarm certificate of manager-0 has expired.",
-        "Its host was stopped for too long to return by itself. This renews the certificate.",
+        "Its host was stopped for too long to rejoin the swarm automatically. "
+        "This command renews the certificate.",
         "make wake",
     )
 
@@ -124,9 +124,9 @@ def test_one_of_several_managers_continues_after_all_certificates_have_expired()
     finding = find_way_out(hosts)
 
     assert finding.why == (
-        "The certificates of manager-0, manager-1, "
-        "manager-2 expired while they were stopped, so they cannot return by "
-        "themselves. To go on, let manager-0 continue alone, then up."
+        "The certificates of manager-0, manager-1, manager-2 expired while they were "
+        "stopped, so they cannot rejoin the swarm automatically. To recover, let "
+        "manager-0 continue alone, then up."
     )
     assert finding.command == (
         "make ssh HOST=manager-0 CMD='sudo systemctl stop docker.socket docker && sudo mv "
@@ -142,7 +142,7 @@ def test_with_autolock_nothing_brings_managers_with_expired_certificates_back():
         autolock=True,
     )
 
-    assert "To go on, give this swarm up" in finding.why
+    assert "To recover, abandon this swarm" in finding.why
     assert (
         finding.command
         == f"{LEAVE.format(0)}{LEAVE.format(1)}make refresh FORCE=1 && make up"
@@ -161,6 +161,7 @@ def test_an_up_lets_a_worker_with_an_expired_certificate_join_again():
 
     assert take_only(doctor.examine(observation)) == Finding(
         "The swarm certificate of worker-0 has expired.",
-        "It was stopped for too long to return to the swarm by itself. An up lets it join again.",
+        "The host was stopped for too long to rejoin automatically. "
+        "'up' joins it to the swarm again.",
         "make up",
     )

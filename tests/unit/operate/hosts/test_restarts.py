@@ -212,7 +212,7 @@ def test_dead_workers_do_not_keep_the_others_from_their_restart(machines):
     machines.kill("worker-1")
 
     with pytest.raises(
-        kit.ResourceError, match=r"worker-1 was left out: .* cannot be reached"
+        kit.ResourceError, match=r"worker-1 was skipped: .* cannot be reached"
     ):
         _restart(machines)
 
@@ -228,7 +228,7 @@ def test_a_worker_that_is_not_in_the_swarm_is_left_out(machines):
 
     with pytest.raises(
         kit.ResourceError,
-        match="worker-0 was left out: The managers do not hear from it",
+        match="worker-0 was skipped: The managers do not hear from it",
     ):
         _restart(machines)
 
@@ -286,7 +286,7 @@ def test_a_second_run_leaves_the_hosts_of_the_first_alone(machines):
 
     assert (
         str(second)
-        == "Another 'make reboot' works on host 'worker-0': wait for its end."
+        == "Another 'make reboot' is working on host 'worker-0'. Wait for it to finish."
     )
     assert first == ["worker-0", "worker-1"]
     assert [change for change in machines.changes if change.startswith("restart")] == [

@@ -319,7 +319,7 @@ def test_a_foreign_name_for_this_machine_gets_no_data(served, path):
 
     assert (answer.status, answer.read()) == (
         403,
-        f"This page is at {served.url}\n".encode(),
+        f"The dashboard is at {served.url}\n".encode(),
     )
 
 

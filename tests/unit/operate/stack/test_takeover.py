@@ -390,8 +390,8 @@ def test_a_state_leaves_what_it_does_not_know_to_its_owner(export, existing, nam
         )
 
     assert str(refused.value) == (
-        f"Azure has {named} already, which this state does not know: "
-        "choose another stack name, or restore the state."
+        f"Azure already has {named}, but it is not in this stack's state. "
+        "Choose another stack name, or restore the state."
     )
 
 
@@ -404,8 +404,8 @@ def test_a_resource_that_has_moved_needs_an_alias():
 
     old = make_machine()["urn"]
     assert str(refused.value) == (
-        f"The program has moved {old}: add aliases=['{old}'] to the resource options "
-        f"of {moved['urn']}, and it stays."
+        f"The program has moved {old}. To keep the resource, add aliases=['{old}'] to "
+        f"the resource options of {moved['urn']}."
     )
 
 
@@ -414,7 +414,10 @@ def test_a_replacement_with_the_name_of_the_old_resource_is_refused():
 
     with pytest.raises(
         operate.ToolError,
-        match="Azure has one resource of a name at a time: give it another name",
+        match=(
+            r"Azure does not allow two resources with the same name\. "
+            "Give the new resource another name"
+        ),
     ):
         takeover.add_existing(
             export, make_plan(make_machine(size="new")), [make_machine()["urn"]], None
