@@ -177,6 +177,7 @@ def project(tmp_path):
         "status --cloud=sandbox",
         "sandbox pulumi up",
         "sweep",
+        "-s prod up",
         "exec web -- echo --cloud azure",
     ],
 )
@@ -190,7 +191,9 @@ def test_a_command_for_the_sandbox_stops_before_it_installs_anything(
     assert not (project / ".venv").exists()
 
 
-@pytest.mark.parametrize("line", ["up --help", "role 123", "status --cloud azure"])
+@pytest.mark.parametrize(
+    "line", ["up --help", "role 123", "status --cloud azure", "--cloud azure status"]
+)
 def test_other_commands_are_not_refused(line, mac):
     done = mac.run(test_make.ROOT, *line.split())
 
