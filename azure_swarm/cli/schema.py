@@ -113,10 +113,13 @@ CMD = Option("--cmd", "a command to run instead of a shell; or write it after --
 STACK = Option(
     "--stack", "the environment, such as prod; default: dev", "dev", short="-s"
 )
-_CLOUD = Option("--cloud", "sandbox, which is the default, or azure")
-_CLUSTER = Option("--cluster", "one of the clusters, if the stack has several")
-_ADMIT = Option("--admit", "let in this public address of yours, for this run only")
-_YES = Switch("--yes", "answer every question with yes", short="-y")
+_CLOUD = Option("--cloud", "where the stack runs: sandbox or azure; default: sandbox")
+_CLUSTER = Option("--cluster", "the cluster to use, if the stack has several")
+_ADMIT = Option(
+    "--admit",
+    "allow this public IP address through the firewall while the command runs",
+)
+_YES = Switch("--yes", "do not ask for confirmation", short="-y")
 
 
 @dataclasses.dataclass(frozen=True)

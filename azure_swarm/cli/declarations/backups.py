@@ -12,7 +12,8 @@ COMMANDS = {
         ],
         options=[
             Option(
-                "--keep", "how many to keep of the backups that this command has taken"
+                "--keep",
+                "keep only this many manual backups, and delete the older ones",
             ),
             JSON,
         ],

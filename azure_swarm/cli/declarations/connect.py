@@ -21,7 +21,10 @@ COMMANDS = {
             Option(
                 "--from", "the backup to read from, or 'latest'", parameter="backup"
             ),
-            Option("--index", "the replica; default: copy to all, and from the first"),
+            Option(
+                "--index",
+                "the replica's number; default: copy to all replicas, or from the first",
+            ),
             Option("--chown", "the owner of the copied files, as UID:GID"),
             Switch("--archive", "keep the source's numeric owners", short="-a"),
             Switch("--follow-link", "follow the source if it is a link", short="-L"),
@@ -53,7 +56,7 @@ COMMANDS = {
             SERVICE,
             Option(
                 "--port",
-                "the container's port, such as 6379, or 8080:80 for another one here",
+                "the container's port, such as 6379, or LOCAL:CONTAINER, such as 8080:80",
                 is_positional=True,
             ),
         ],

@@ -39,8 +39,12 @@ COMMANDS = {
         ],
         options=[
             Option("--action", "up, down or list", is_positional=True),
-            Option("--branch", "its name, such as pr-12", is_positional=True),
-            Option("--backup", "a backup, or latest, that new volumes begin with"),
+            Option(
+                "--branch",
+                "the preview environment's name, such as pr-12",
+                is_positional=True,
+            ),
+            Option("--backup", "fill new volumes from this backup, or from 'latest'"),
             JSON,
         ],
         announces_stack=True,
@@ -79,7 +83,7 @@ COMMANDS = {
             ),
             Option(
                 "--file",
-                "the env file of the compose files, if they use several",
+                "the env file to act on, if the compose files use several",
                 short="-f",
             ),
             JSON,
@@ -126,7 +130,10 @@ COMMANDS = {
         summary="Update Pulumi's state to match the actual resources.",
         examples=["refresh -s prod --cloud azure"],
         options=[
-            Switch("--force", "remove resources even if their hosts are unreachable")
+            Switch(
+                "--force",
+                "remove resources from the state even if their hosts are unreachable",
+            )
         ],
         announces_stack=True,
         needs_settings=True,
@@ -148,7 +155,11 @@ COMMANDS = {
             "rollback --lift",
         ],
         options=[
-            Option("--release", "a number that `releases` lists", is_positional=True),
+            Option(
+                "--release",
+                "the release to return to, as numbered by `releases`",
+                is_positional=True,
+            ),
             Option("--application", "roll back only this application"),
             Option(
                 "--service",

@@ -43,13 +43,15 @@ COMMANDS = {
         ],
         options=[
             SERVICE,
-            Option("--since", "how old the output may be, such as 10m"),
+            Option(
+                "--since", "show only logs newer than this age or time, such as 10m"
+            ),
             Option(
                 "--tail",
                 "show only this many of the latest lines, such as 100",
                 short="-n",
             ),
-            Switch("--follow", "continue with what is written next", short="-f"),
+            Switch("--follow", "stream new log lines until Ctrl-C", short="-f"),
             JSON,
         ],
     ),

@@ -36,10 +36,16 @@ COMMANDS = {
         summary="Delete old, unused images from the private registry.",
         details="""
             Azure's own retention policies do not know which images are in use, and
-            services pull images by digest (docs/adr/images.md).
+            services pull images by digest.
         """,
         examples=["clean-registry --days 90"],
-        options=[Option("--days", "how old images must be; default: 30", default="30")],
+        options=[
+            Option(
+                "--days",
+                "delete only images older than this many days; default: 30",
+                default="30",
+            )
+        ],
         announces_stack=True,
     ),
     "fit": Command(

@@ -60,7 +60,7 @@ COMMANDS = {
             "record -s prod --azure",
             "record workers=5",
         ],
-        options=[STACK, Switch("--azure", "only the resources of azure-native"), JSON],
+        options=[STACK, Switch("--azure", "list only the Azure resources"), JSON],
         scope=Scope.PROJECT,
         words="[SETTING=VALUE...]",
     ),
@@ -71,7 +71,9 @@ COMMANDS = {
             Pass the output to `az role definition create`.
         """,
         examples=["role 0b1f6471-1bf0-4dda-aec3-111122223333 > role.json"],
-        options=[Option("--subscription", "the subscription's id", is_positional=True)],
+        options=[
+            Option("--subscription", "the Azure subscription's ID", is_positional=True)
+        ],
         scope=Scope.NOTHING,
     ),
 }

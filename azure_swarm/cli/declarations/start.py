@@ -52,7 +52,10 @@ COMMANDS = {
         ],
         options=[
             Option("--shell", "bash or zsh", is_positional=True),
-            Option("--line", "for the script: print what may end this command line"),
+            Option(
+                "--line",
+                "print the completions for this command line; used by the script",
+            ),
         ],
         scope=Scope.NOTHING,
     ),
@@ -79,11 +82,14 @@ COMMANDS = {
                 "--file", "a compose file; repeat it to merge several", short="-f"
             ),
             Option(
-                "--name", "the project's name; default: that of the file or its folder"
+                "--name",
+                "the project's name; default: from the compose file or its folder",
             ),
             Option("--prod", "small: give prod one host instead of three"),
             Option(
-                "--pin", "where the project gets azure-swarm; default: this version"
+                "--pin",
+                "the URL or file that pip installs azure-swarm from; default: this "
+                "version",
             ),
             Option("--ci", "github: also write a workflow that deploys test and prod"),
             JSON,
