@@ -53,14 +53,14 @@ def run(stack: Stack, as_json: bool = False) -> int:
     last_backup.warn_of_newer_volumes(stack, backup)
 
     findings = doctor.examine(observation)
-    for door in admission.sweep(stack):
+    for rule in admission.sweep(stack):
         what = (
-            f"A temporary firewall rule allows {door.address}, in addition to "
+            f"A temporary firewall rule allows {rule.address}, in addition to "
             "operatorNetworks."
         )
         why = (
             "The command that added the rule is still running, or was killed. Unless "
-            f"it renews the rule, the first command after {door.until:%H:%M:%S %Z} "
+            f"it renews the rule, the first command after {rule.until:%H:%M:%S %Z} "
             "removes it."
         )
         findings.append(messages.Finding(what, why, stack.hints.make("doctor")))

@@ -104,7 +104,7 @@ def _revive_hosts(
         if not names:
             return survey, [name for name in tried if name not in survey.down]
 
-        steps = [_describe_revival(name, survey.down[name]) for name in names]
+        steps = [_describe_restart(name, survey.down[name]) for name in names]
         if storage_host in names:
             steps.append(
                 f"If {storage_host} does not respond within {outage.RETURN_SECONDS:g} s, "
@@ -115,7 +115,7 @@ def _revive_hosts(
         tried += names
 
 
-def _describe_revival(host: str, condition: outage.Condition) -> str:
+def _describe_restart(host: str, condition: outage.Condition) -> str:
     verb = "Start" if condition is outage.Condition.STOPPED else "Restart"
     return f"{verb} {host}, which {condition}."
 

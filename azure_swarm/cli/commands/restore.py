@@ -7,7 +7,7 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.cli import declarations
-from azure_swarm.engine_api import ApiObject, Service, disk, judgement
+from azure_swarm.engine_api import ApiObject, Service, disk, rollout_status
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.hosts import data_guard
@@ -221,7 +221,7 @@ async def _wait_for_services(
             Service(service).name,
             service["ID"],
             # Earlier failures may be the reason for this restore.
-            judgement.Baseline(failed=judgement.make_baseline(tasks).failed),
+            rollout_status.Baseline(failed=rollout_status.make_baseline(tasks).failed),
             seconds=_START_SECONDS,
             progress=terminal.log,
             secrets=secrets,

@@ -11,9 +11,9 @@ from azure_swarm.engine_api import (
     Task,
     disk,
     homes,
-    judgement,
     mounts,
     names,
+    rollout_status,
 )
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.operate.stacks import Stack
@@ -115,7 +115,7 @@ async def _list_tasks(
 ) -> list[RemotePath]:
     _, tasks, nodes = await convergence.read_service(client, service["ID"])
     hosts = {node["ID"]: read_hostname(node) for node in nodes}
-    running = judgement.list_in(judgement.list_alive(tasks, nodes), "running")
+    running = rollout_status.list_in(rollout_status.list_alive(tasks, nodes), "running")
     paths = []
     for task in sorted(running, key=lambda task: task.get("Slot", 0)):
         if index in (0, Task(task).slot):

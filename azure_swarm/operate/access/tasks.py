@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from azure_swarm import operate
-from azure_swarm.engine_api import ApiObject, NodeFacts, Task, judgement
+from azure_swarm.engine_api import ApiObject, NodeFacts, Task, rollout_status
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.services import convergence
@@ -88,9 +88,9 @@ def locate(stack: Stack, name: str) -> Location:
         wanted = [
             task for task in tasks if task["DesiredState"] in ("running", "complete")
         ]
-        starting = judgement.list_in(wanted, "starting")
+        starting = rollout_status.list_in(wanted, "starting")
         containers = []
-        for task in [*judgement.list_in(wanted, "running"), *starting]:
+        for task in [*rollout_status.list_in(wanted, "running"), *starting]:
             if container_id := Task(task).container_id:
                 containers.append(Container(names[task["NodeID"]], container_id))
 

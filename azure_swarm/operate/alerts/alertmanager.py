@@ -14,7 +14,7 @@ from collections.abc import Collection
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.engine_api import Task, judgement
+from azure_swarm.engine_api import Task, rollout_status
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.services import convergence
@@ -87,7 +87,7 @@ async def _connect(stack: Stack, hosts: Hosts) -> _Api:
     client = SwarmClient(hosts, stack.swarm.managers)
     service = await client.request("GET", f"/services/{SERVICE}")
     _, tasks, nodes = await convergence.read_service(client, service["ID"])
-    running = judgement.list_in(judgement.list_alive(tasks, nodes), "running")
+    running = rollout_status.list_in(rollout_status.list_alive(tasks, nodes), "running")
     if not running:
         doctor = stack.hints.make("doctor")
         raise operate.ToolError(f"{SERVICE} has no running task. Run '{doctor}'.")

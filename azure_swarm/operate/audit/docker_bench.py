@@ -173,7 +173,7 @@ def _check_host(host: Host) -> Results:
 
     for number, paths in _AUDITED.items():
         title = f"{paths[-1]} is audited"
-        yield number, title, _judge_auditing(host, paths)
+        yield number, title, _check_auditing(host, paths)
 
     firewall = host.report["firewall"] or ""
     missing = [rule for rule in _FIREWALL if rule not in firewall]
@@ -186,7 +186,7 @@ def _check_host(host: Host) -> Results:
     yield "1.2.2", "The engine is up to date", _inform(version)
 
 
-def _judge_auditing(host: Host, paths: Sequence[str]) -> Outcome:
+def _check_auditing(host: Host, paths: Sequence[str]) -> Outcome:
     """Check that the kernel has an audit rule for each of these paths that exists on the host."""
     existing = [path for path in paths if path in host.report["files"]]
     if not existing:

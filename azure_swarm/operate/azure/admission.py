@@ -16,7 +16,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from azure_swarm import operate, ssh
-from azure_swarm.arm import doors
+from azure_swarm.arm import temporary_rules
 from azure_swarm.operate import clouds, settings_files, terminal
 from azure_swarm.operate.azure import firewalls, operator_role
 from azure_swarm.operate.stack import state
@@ -65,10 +65,10 @@ def admit(stacks: Sequence[Stack], address: str, *tokens: str) -> Iterator[None]
 
     `tokens` are the Pulumi resource types of the firewalls to open.
     """
-    keeper = _Keeper(stacks[0].cloud, address)
+    renewer = _LeaseRenewer(stacks[0].cloud, address)
     for stack in stacks:
-        keeper.ids += firewalls.list_ids(stack.whole_export, *tokens)
-        keeper.exports += [cluster.export for cluster in stack.list_clusters()]
+        renewer.ids += firewalls.list_ids(stack.whole_export, *tokens)
+        renewer.exports += [cluster.export for cluster in stack.list_clusters()]
         sweep(stack)
 
     terminal.log(f"Allowing {address} through the firewall until this command ends.")
@@ -76,72 +76,78 @@ def admit(stacks: Sequence[Stack], address: str, *tokens: str) -> Iterator[None]
         tempfile.TemporaryDirectory() as folder,
         concurrent.futures.ThreadPoolExecutor() as thread,
     ):
-        socket = f"{folder}/{keeper.door.run}"
-        keeping = thread.submit(operate.run, keeper.keep(socket))
+        socket = f"{folder}/{renewer.rule.run}"
+        renewal = thread.submit(operate.run, renewer.keep(socket))
         try:
-            os.environ[doors.SOCKET] = socket
-            next(concurrent.futures.as_completed([keeper.opened, keeping])).result()
-            for export in keeper.exports:
-                operate.run(_wait_for_effect(export, keeper.ids))
+            os.environ[temporary_rules.SOCKET] = socket
+            next(concurrent.futures.as_completed([renewer.opened, renewal])).result()
+            for export in renewer.exports:
+                operate.run(_wait_for_effect(export, renewer.ids))
             yield
         finally:
-            keeper.ending.set_result(None)
-            os.environ.pop(doors.SOCKET, None)
-            keeping.result()
+            renewer.ending.set_result(None)
+            os.environ.pop(temporary_rules.SOCKET, None)
+            renewal.result()
 
 
-def sweep(stack: Stack) -> list[doors.Door]:
+def sweep(stack: Stack) -> list[temporary_rules.TemporaryRule]:
     """Remove expired temporary firewall rules, and return the remaining rules of other runs.
 
     Azure errors are ignored, because most commands do not require an Azure login.
     """
-    ids = firewalls.list_ids(stack.public.whole_export, doors.GROUP, doors.REGISTRY)
-    staying: set[doors.Door] = set()
+    ids = firewalls.list_ids(
+        stack.public.whole_export, temporary_rules.GROUP, temporary_rules.REGISTRY
+    )
+    staying: set[temporary_rules.TemporaryRule] = set()
 
     async def ask_azure() -> None:
         async with stack.cloud.open_manager() as azure:
             for resource_id in ids:
                 if firewall := await firewalls.find(azure, resource_id):
-                    staying.update(await _close_ended(firewall))
+                    staying.update(await _remove_expired(firewall))
 
     if ids:
         with contextlib.suppress(kit.ResourceError):
             operate.run(ask_azure())
-    own_run = os.path.basename(os.environ.get(doors.SOCKET, ""))
-    others = [door for door in staying if door.run != own_run]
-    return sorted(others, key=lambda door: door.until)
+    own_run = os.path.basename(os.environ.get(temporary_rules.SOCKET, ""))
+    others = [rule for rule in staying if rule.run != own_run]
+    return sorted(others, key=lambda rule: rule.until)
 
 
-async def _close_ended(firewall: firewalls.Firewall) -> list[doors.Door]:
+async def _remove_expired(
+    firewall: firewalls.Firewall,
+) -> list[temporary_rules.TemporaryRule]:
     """Remove a firewall's expired temporary rules, and return the temporary rules that remain."""
-    found = firewall.list_doors()
-    ended = [door for door in found if door.until < _get_time()]
-    if not ended or firewall.is_busy:
+    found = firewall.list_temporary_rules()
+    expired = [rule for rule in found if rule.until < _get_time()]
+    if not expired or firewall.is_busy:
         return found
 
-    addresses = ", ".join(sorted({door.address for door in ended}))
+    addresses = ", ".join(sorted({rule.address for rule in expired}))
     what = f"{firewall.found['name']}, which a killed run left open to {addresses}"
     try:
-        await firewall.close(ended)
+        await firewall.close(expired)
     except resource_manager.RequestRefused as error:
         terminal.log(f"Could not close {what}. {error}")
         return found
     terminal.log(f"Closed {what}.")
-    return [door for door in found if door not in ended]
+    return [rule for rule in found if rule not in expired]
 
 
-class _Keeper:
+class _LeaseRenewer:
     """Maintains this run's temporary rule in each firewall, from a background thread."""
 
     def __init__(self, cloud: clouds.Cloud, address: str) -> None:
-        self.door = doors.Door(address, secrets.token_hex(4), _get_time())
+        self.rule = temporary_rules.TemporaryRule(
+            address, secrets.token_hex(4), _get_time()
+        )
         self.ids: list[str] = []
         # The state of each cluster before the run.
         self.exports: list[Any] = []
         self.opened = concurrent.futures.Future[None]()
         self.ending = concurrent.futures.Future[None]()
         self._cloud = cloud
-        self._turn = asyncio.Lock()
+        self._lock = asyncio.Lock()
 
     async def keep(self, socket: str) -> None:
         """Add the temporary firewall rules, renew their leases, and remove them on exit.
@@ -152,7 +158,9 @@ class _Keeper:
         async with self._cloud.open_manager() as self._azure:
             try:
                 await self._change(self._open, self.ids)
-                async with await asyncio.start_unix_server(self._answer, socket):
+                async with await asyncio.start_unix_server(
+                    self._handle_request, socket
+                ):
                     self.opened.set_result(None)
                     while not (await asyncio.wait([ending], timeout=CHECK_SECONDS))[0]:
                         # The lease is long enough to survive several failed renewals.
@@ -161,7 +169,7 @@ class _Keeper:
             finally:
                 await self._change(self._close, self.ids)
 
-    async def _answer(
+    async def _handle_request(
         self,
         reader: asyncio.StreamReader,
         writer: asyncio.StreamWriter,
@@ -182,25 +190,25 @@ class _Keeper:
                 writer.write(str(error).encode())
 
     async def _open(self, firewall: firewalls.Firewall) -> None:
-        own = [door for door in firewall.list_doors() if door == self.door]
+        own = [rule for rule in firewall.list_temporary_rules() if rule == self.rule]
         if not own or own[0].until < _get_time() + LEASE / 2:
             until = _get_time() + LEASE
-            await firewall.open(dataclasses.replace(self.door, until=until))
+            await firewall.open(dataclasses.replace(self.rule, until=until))
 
     async def _close(self, firewall: firewalls.Firewall) -> None:
-        if self.door in firewall.list_doors():
-            await firewall.close([self.door])
+        if self.rule in firewall.list_temporary_rules():
+            await firewall.close([self.rule])
 
     async def _change(self, change: firewalls.Change, ids: Sequence[str]) -> None:
         """Apply a change to all given firewalls, then raise a `ToolError` if any failed."""
-        async with self._turn:
+        async with self._lock:
             changes = [firewalls.change(self._azure, each, change) for each in ids]
             errors = await asyncio.gather(*changes, return_exceptions=True)
         for error in filter(None, errors):
             if not isinstance(error, kit.ResourceError):
                 raise error
             sentence = (
-                f"The temporary firewall rule for {self.door.address} cannot be changed. "
+                f"The temporary firewall rule for {self.rule.address} cannot be changed. "
                 f"{error}"
             )
             if getattr(error, "status", 0) == _FORBIDDEN:
@@ -218,14 +226,16 @@ async def _wait_for_effect(export: Any, ids: Sequence[str]) -> None:
     """
     with contextlib.suppress(waiting.DeadlineReached):
         access = state.find_access(export)
-        has_group = set(firewalls.list_ids(export, doors.GROUP)) & set(ids)
+        has_group = set(firewalls.list_ids(export, temporary_rules.GROUP)) & set(ids)
         if has_group and access and access.jump_host:
             waiter = waiting.Waiter("the jump host", _EFFECT_SECONDS)
             while not await _is_open(access.jump_host, access.jump_port or ssh.PORT):
                 await waiter.pause()
 
         login = state.find_push_login(export)
-        has_registry = set(firewalls.list_ids(export, doors.REGISTRY)) & set(ids)
+        has_registry = set(firewalls.list_ids(export, temporary_rules.REGISTRY)) & set(
+            ids
+        )
         if has_registry and login:
             server = login["serveraddress"]
             terminal.log(f"Waiting for the firewall of registry {server}.")

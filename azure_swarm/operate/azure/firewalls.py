@@ -10,7 +10,7 @@ import ipaddress
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any
 
-from azure_swarm.arm import catalogue, doors
+from azure_swarm.arm import catalogue, temporary_rules
 from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.transport import resource_manager, waiting
 
@@ -33,15 +33,19 @@ class Firewall(abc.ABC):
         return self.found["properties"]["provisioningState"] in _BUSY
 
     @abc.abstractmethod
-    def list_doors(self) -> list[doors.Door]:
+    def list_temporary_rules(self) -> list[temporary_rules.TemporaryRule]:
         """List the temporary firewall rules, including expired rules."""
 
+    def list_doors(self) -> list[temporary_rules.TemporaryRule]:
+        """The former name of `list_temporary_rules`, kept for existing callers."""
+        return self.list_temporary_rules()
+
     @abc.abstractmethod
-    async def open(self, door: doors.Door) -> None:
+    async def open(self, door: temporary_rules.TemporaryRule) -> None:
         """Add a temporary firewall rule, or renew its lease."""
 
     @abc.abstractmethod
-    async def close(self, closing: Sequence[doors.Door]) -> None:
+    async def close(self, closing: Sequence[temporary_rules.TemporaryRule]) -> None:
         """Remove the given temporary firewall rules."""
 
 
@@ -51,23 +55,23 @@ Change = Callable[[Firewall], Awaitable[None]]
 class SecurityGroup(Firewall):
     """The network security group (NSG) of the hosts or of Azure Bastion."""
 
-    version = catalogue.TYPES[doors.GROUP].api_version
+    version = catalogue.TYPES[temporary_rules.GROUP].api_version
 
     @property
     def _rules(self) -> dict[str, Any]:
         rules = self.found["properties"]["securityRules"]
         return {rule["name"]: rule["properties"] for rule in rules}
 
-    def list_doors(self) -> list[doors.Door]:
+    def list_temporary_rules(self) -> list[temporary_rules.TemporaryRule]:
         leases = {
             name: rule.get("description") or "" for name, rule in self._rules.items()
         }
-        return doors.list_doors(leases)
+        return temporary_rules.list_rules(leases)
 
-    async def open(self, door: doors.Door) -> None:
+    async def open(self, door: temporary_rules.TemporaryRule) -> None:
         rules = self._rules
-        others = [rule for name, rule in rules.items() if name != door.name]
-        taken = {rule["priority"] for rule in others}
+        others = [other for name, other in rules.items() if name != door.name]
+        taken = {other["priority"] for other in others}
         properties = {
             "description": door.lease,
             "priority": next(free for free in _PRIORITIES if free not in taken),
@@ -81,13 +85,18 @@ class SecurityGroup(Firewall):
         }
         await self._send("PUT", door, {"properties": properties})
 
-    async def close(self, closing: Sequence[doors.Door]) -> None:
-        for door in closing:
-            await resource_manager.ignore_gone(self._send("DELETE", door))
+    async def close(self, closing: Sequence[temporary_rules.TemporaryRule]) -> None:
+        for rule in closing:
+            await resource_manager.ignore_gone(self._send("DELETE", rule))
 
-    async def _send(self, method: str, door: doors.Door, body: Any = None) -> None:
+    async def _send(
+        self,
+        method: str,
+        rule: temporary_rules.TemporaryRule,
+        body: Any = None,
+    ) -> None:
         # Write only this rule: writing the whole NSG could undo a concurrent `up`.
-        path = f"{self.found['id']}/securityRules/{door.name}"
+        path = f"{self.found['id']}/securityRules/{rule.name}"
         await self.azure.send(method, path, body, version=self.version)
 
 
@@ -97,43 +106,47 @@ class Registry(Firewall):
     A temporary rule is not added for an IP address that already has permanent access.
     """
 
-    version = catalogue.TYPES[doors.REGISTRY].api_version
+    version = catalogue.TYPES[temporary_rules.REGISTRY].api_version
 
     @property
     def _rule_set(self) -> dict[str, Any]:
         return self.found["properties"].get("networkRuleSet") or {}
 
-    def list_doors(self) -> list[doors.Door]:
-        return doors.list_doors(self.found.get("tags") or {})
+    def list_temporary_rules(self) -> list[temporary_rules.TemporaryRule]:
+        return temporary_rules.list_rules(self.found.get("tags") or {})
 
-    async def open(self, door: doors.Door) -> None:
+    async def open(self, door: temporary_rules.TemporaryRule) -> None:
         address = ipaddress.ip_address(door.address)
-        networks = [ipaddress.ip_network(source) for source in self._list_lasting()]
+        networks = [ipaddress.ip_network(source) for source in self._list_permanent()]
         is_known = any(address in network for network in networks)
         if self._rule_set.get("defaultAction") == "Deny" and not is_known:
-            others = [other for other in self.list_doors() if other != door]
+            others = [other for other in self.list_temporary_rules() if other != door]
             await self._write([*others, door])
 
-    async def close(self, closing: Sequence[doors.Door]) -> None:
-        await self._write([door for door in self.list_doors() if door not in closing])
+    async def close(self, closing: Sequence[temporary_rules.TemporaryRule]) -> None:
+        await self._write(
+            [rule for rule in self.list_temporary_rules() if rule not in closing]
+        )
 
-    def _list_lasting(self) -> list[str]:
+    def _list_permanent(self) -> list[str]:
         """List the permanently allowed IP ranges, excluding temporary firewall rules."""
         sources = [rule["value"] for rule in self._rule_set.get("ipRules") or ()]
-        for door in self.list_doors():
-            sources = [source for source in sources if not doors.admits(source, door)]
+        for rule in self.list_temporary_rules():
+            sources = [
+                source for source in sources if not temporary_rules.admits(source, rule)
+            ]
         return sources
 
-    async def _write(self, wanted: Sequence[doors.Door]) -> None:
+    async def _write(self, wanted: Sequence[temporary_rules.TemporaryRule]) -> None:
         """Replace the registry's temporary firewall rules with `wanted`.
 
         Rules and lease tags are written in one request, so every rule has an expiry
         time.
         """
-        tags = doors.remove_tags(self.found.get("tags") or {})
-        tags |= {door.tag: door.lease for door in wanted}
+        tags = temporary_rules.remove_tags(self.found.get("tags") or {})
+        tags |= {rule.tag: rule.lease for rule in wanted}
 
-        sources = [*self._list_lasting(), *sorted({door.address for door in wanted})]
+        sources = [*self._list_permanent(), *sorted({rule.address for rule in wanted})]
         rules = [{"action": "Allow", "value": source} for source in sources]
         rule_set = {**self._rule_set, "ipRules": rules}
         body = {"tags": tags, "properties": {"networkRuleSet": rule_set}}
@@ -147,7 +160,9 @@ def list_ids(export: Any, *tokens: str) -> list[str]:
         if item["type"] not in tokens or not item.get("id"):
             continue
         # Only some registries have a firewall.
-        is_firewall = item["type"] == doors.GROUP or "networkRuleSet" in item["inputs"]
+        is_firewall = (
+            item["type"] == temporary_rules.GROUP or "networkRuleSet" in item["inputs"]
+        )
         if is_firewall and state.is_ours(item["urn"]):
             ids.append(item["id"])
     return ids

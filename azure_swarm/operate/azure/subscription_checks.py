@@ -9,7 +9,7 @@ import http
 from collections.abc import Sequence
 
 from azure_swarm import arm, hints
-from azure_swarm.arm import catalogue, disk_backup, offers
+from azure_swarm.arm import catalogue, disk_backup, quotas
 from azure_swarm.boot import host_names
 from azure_swarm.operate.azure import operator_role
 from azure_swarm.operate.messages import Finding
@@ -216,7 +216,7 @@ async def check_machines(
     resources: Sequence[arm.Resource],
 ) -> tuple[Result, Result]:
     """Return the results for the VMs' sizes and zones, and for their vCPU quotas."""
-    offered = await offers.ask(location, subscription.id)
+    offered = await quotas.ask(location, subscription.id)
     if offered is None or not offered.sizes:
         raise kit.ResourceError(f"'az' could not list the VM sizes of {location}.")
     machines = list(map(_read_machine, _list_machines(resources)))
@@ -234,7 +234,7 @@ async def check_machines(
     return size_result, Result(f"{cpus} vCPUs needed", quota_obstacles)
 
 
-def _explain(problems: Sequence[offers.Problem]) -> list[Finding]:
+def _explain(problems: Sequence[quotas.Problem]) -> list[Finding]:
     return [
         Finding(f"{lack}.", f"To continue, {remedy}.", command="")
         for lack, remedy in problems
@@ -254,9 +254,9 @@ def _list_machines(resources: Sequence[arm.Resource]) -> list[arm.Resource]:
     return sorted(machines, key=lambda machine: machine.name)
 
 
-def _read_machine(resource: arm.Resource) -> offers.Machine:
+def _read_machine(resource: arm.Resource) -> quotas.Machine:
     security = resource.inputs.get("securityProfile") or {}
-    return offers.Machine(
+    return quotas.Machine(
         name=host_names.strip_generation(resource.name),
         size=resource.inputs["hardwareProfile"]["vmSize"],
         zone=next(iter(resource.inputs.get("zones") or ()), ""),

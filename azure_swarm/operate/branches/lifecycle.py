@@ -79,13 +79,13 @@ class Update:
         """Deploy the preview environment's services and routes, and remove obsolete objects."""
         branch = self._branch
 
-        async def make_room(hosts: Hosts) -> None:
+        async def remove_obsolete_services(hosts: Hosts) -> None:
             client = _make_client(self._stack, hosts)
             await objects.remove_services(client, branch.name, kept=branch.services)
 
         # Remove obsolete services first. Otherwise a renamed database would run twice
         # and both instances would write to the same volume.
-        self._stack.connect(make_room)
+        self._stack.connect(remove_obsolete_services)
         ids = self._checkout.deploy(branch, self._nodes)
 
         async def finish(hosts: Hosts) -> None:

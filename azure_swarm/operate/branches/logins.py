@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from azure_swarm.engine_api import Service, judgement, names
+from azure_swarm.engine_api import Service, names, rollout_status
 from azure_swarm.operate.stack import pulumi_cli, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.services import convergence
@@ -37,7 +37,7 @@ def _renew(stack: Stack) -> None:
                 continue
             live, tasks, _ = await convergence.read_service(client, service["ID"])
             # Updating a one-off job would run it again.
-            if not judgement.runs_once(live, tasks):
+            if not rollout_status.runs_once(live, tasks):
                 path = f"/services/{service['ID']}"
                 await client.change(path, lambda _spec: None, registry_auth=login)
 

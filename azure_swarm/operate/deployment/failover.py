@@ -20,7 +20,7 @@ from azure_swarm.engine_api import (
     constraints,
     disk,
     homes,
-    judgement,
+    rollout_status,
 )
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.operate import terminal
@@ -255,7 +255,7 @@ def _list_unsuited(users: Sequence[ApiObject], node: ApiObject) -> list[str]:
 def _measure_free_memory(facts: copies.Facts, node: ApiObject) -> int:
     """Return the bytes of a node's memory that no task has reserved."""
     free = int(NodeFacts(node).resources.get("MemoryBytes", 0))
-    for task in judgement.list_alive(facts.tasks, facts.nodes):
+    for task in rollout_status.list_alive(facts.tasks, facts.nodes):
         if task.get("NodeID") == node["ID"]:
             free -= Service(Task(task).spec).get_reserved("MemoryBytes")
     return free

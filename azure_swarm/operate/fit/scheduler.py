@@ -10,7 +10,7 @@ import dataclasses
 import random
 from collections.abc import Collection, Mapping, Sequence
 
-from azure_swarm.engine_api import ApiObject, NodeFacts, judgement, views
+from azure_swarm.engine_api import ApiObject, NodeFacts, rollout_status, views
 from azure_swarm.operate.fit.needs import Amount, Need
 
 # The simulation is repeated because the start order of services is random, as is swarm's choice
@@ -209,7 +209,7 @@ def list_places(needs: Sequence[Need], hosts: Sequence[Host]) -> dict[Need, list
             by_rules[rules] = [
                 host
                 for host in active
-                if judgement.suits(need.service.source, host.node)
+                if rollout_status.suits(need.service.source, host.node)
             ]
         places[need] = by_rules[rules]
     return places

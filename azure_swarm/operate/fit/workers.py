@@ -12,7 +12,7 @@ from typing import Any
 from azure_swarm import arm, hints, operate
 from azure_swarm.arm import costs, sizes
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import ApiObject, judgement, nodes
+from azure_swarm.engine_api import ApiObject, nodes, rollout_status
 from azure_swarm.operate.fit import needs, scheduler
 
 # The maximum value of the `workers` setting.
@@ -158,7 +158,7 @@ class Search:
         self.tied = {
             need
             for need in all_needs
-            if not judgement.suits(need.service.source, new_node)
+            if not rollout_status.suits(need.service.source, new_node)
         }
         """The services whose placement rules exclude a new worker, so more workers cannot help."""
         self.needs = [
@@ -261,7 +261,7 @@ class Search:
             # Other sizes would not have the GPUs that the service reserves.
             if need.service.reservations.get("GenericResources"):
                 return []
-        return sorted(self.fleet.list_sizes(), key=_get_room, reverse=True)
+        return sorted(self.fleet.list_sizes(), key=_get_capacity, reverse=True)
 
     def find_cheapest(self, known: Offer | None) -> Offer | None:
         """Return the cheapest sufficient worker configuration, or `known` if nothing is cheaper."""
@@ -269,7 +269,7 @@ class Search:
         too_little_memory = 0.0
         for size in self.list_candidates():
             # If a size is insufficient at any count, only a size with more memory can help.
-            _, memory = _get_room(size)
+            _, memory = _get_capacity(size)
             if cheapest is None and memory <= too_little_memory:
                 continue
             too_little_memory = memory
@@ -282,6 +282,6 @@ class Search:
         return cheapest
 
 
-def _get_room(size: str) -> tuple[float, float]:
+def _get_capacity(size: str) -> tuple[float, float]:
     capacity = sizes.find_capacity(size) or sizes.Capacity(0, 0)
     return capacity.cpus * sizes.get_base_share(size), capacity.memory

@@ -7,7 +7,7 @@ string that the functions of this module make, such as "health of shop_web".
 import dataclasses
 from collections.abc import Collection, Iterable
 
-from azure_swarm.engine_api import Service, constraints, disk, judgement, names
+from azure_swarm.engine_api import Service, constraints, disk, names, rollout_status
 from azure_swarm.operate.health.observations import Observation, Swarm
 from azure_swarm.operate.messages import Finding
 
@@ -100,10 +100,10 @@ def _has_data_disk(
 def _misses_nodes(swarm: Swarm, name: str, node_ids: Collection[str]) -> bool:
     """True if a service has fewer tasks than it would have with these nodes."""
     tasks = swarm.list_tasks(name)
-    if judgement.finds_no_node(judgement.list_alive(tasks, swarm.nodes)):
+    if rollout_status.finds_no_node(rollout_status.list_alive(tasks, swarm.nodes)):
         nodes = [node for node in swarm.nodes if node["ID"] in node_ids]
         absent = [node for node in nodes if not constraints.takes_tasks(node)]
-        return any(judgement.suits(swarm.specs[name], node) for node in absent)
+        return any(rollout_status.suits(swarm.specs[name], node) for node in absent)
 
     # Swarm needs some seconds to notice a lost node, and may never replace its tasks.
     current = swarm.list_running(name) or tasks[:1]

@@ -1,6 +1,6 @@
 """Finds services whose failed update is still deployed, for `status` and `doctor`. Pure."""
 
-from azure_swarm.engine_api import Service, automation, databases, judgement
+from azure_swarm.engine_api import Service, automation, databases, rollout_status
 from azure_swarm.operate.health import causes
 from azure_swarm.operate.health.observations import Observation, Plain, Swarm
 from azure_swarm.operate.messages import Finding
@@ -25,10 +25,10 @@ def list_jobs(desired: state.DesiredSwarm, swarm: Swarm) -> list[str]:
         if spec.name not in desired.incomplete or not _is_one_off(spec):
             continue
         # Swarm may still be retrying the job.
-        failed = judgement.list_in(
-            swarm.list_tasks(spec.name), *judgement.FAILED_STATES
+        failed = rollout_status.list_in(
+            swarm.list_tasks(spec.name), *rollout_status.FAILED_STATES
         )
-        is_done = swarm.judge(service).verdict is judgement.Verdict.DONE
+        is_done = swarm.judge(service).verdict is rollout_status.Verdict.DONE
         if failed and not is_done and not automation.find_schedule(service["Spec"]):
             names.append(spec.name)
     return names
@@ -57,8 +57,8 @@ def _has_failed(observation: Observation, swarm: Swarm, service: Plain) -> bool:
     was_changed = previous is not None and not restoration.has_same_tasks(
         previous, service
     )
-    if judgement.get_update_state(service) == "paused":
-        is_failed = result.verdict is judgement.Verdict.FAILED
+    if rollout_status.get_update_state(service) == "paused":
+        is_failed = result.verdict is rollout_status.Verdict.FAILED
         return is_failed and (was_changed or is_incomplete)
 
     # Swarm does not pause for a late crash, or for a task that never starts. The state
@@ -67,7 +67,7 @@ def _has_failed(observation: Observation, swarm: Swarm, service: Plain) -> bool:
         return False
     loops = swarm.list_restart_loops(observation.now or swarm.read_at).values()
     is_looping = any(ended[0]["ServiceID"] == service["ID"] for ended in loops)
-    return is_looping or result.verdict is not judgement.Verdict.DONE
+    return is_looping or result.verdict is not rollout_status.Verdict.DONE
 
 
 def check_releases(observation: Observation) -> list[Finding]:
@@ -79,7 +79,7 @@ def check_releases(observation: Observation) -> list[Finding]:
         tasks = observation.swarm.list_tasks(name)
         what = f"The failed release of service {name} is still deployed."
         why = (
-            f"Every new task uses the failed version{judgement.quote_errors(tasks)}. "
+            f"Every new task uses the failed version{rollout_status.quote_errors(tasks)}. "
             "Roll back, or deploy a fix."
         )
         command = observation.commands.make("rollback")

@@ -9,7 +9,7 @@ import datetime
 import enum
 from collections.abc import Sequence
 
-from azure_swarm.engine_api import automation, cron, judgement
+from azure_swarm.engine_api import automation, cron, rollout_status
 from azure_swarm.operate.health import causes
 from azure_swarm.operate.health.observations import Observation, Plain, Swarm
 from azure_swarm.operate.messages import Finding
@@ -92,8 +92,8 @@ def _find_last_run(tasks: Sequence[Plain], nodes: Sequence[Plain]) -> Run | None
     tasks.sort(key=lambda task: _read_time(task["CreatedAt"]))
     started = _read_time(tasks[0]["CreatedAt"])
 
-    alive = judgement.list_alive(tasks, nodes)
-    if judgement.finds_no_node(alive):
+    alive = rollout_status.list_alive(tasks, nodes)
+    if rollout_status.finds_no_node(alive):
         return Run(Result.WAITING, started)
     if alive:
         return Run(Result.RUNNING, started)
@@ -154,7 +154,7 @@ def examine(observation: Observation, swarm: Swarm) -> list[Finding]:
 def _explain(task: Plain) -> str:
     """Return why a task did not complete."""
     status = task["Status"]
-    if status["State"] in judgement.FAILED_STATES:
+    if status["State"] in rollout_status.FAILED_STATES:
         return f"It ended with: {status.get('Err', 'no error').rstrip('.')}"
     if status["State"] == "shutdown":
         return "Swarm stopped it"

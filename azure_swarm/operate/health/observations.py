@@ -18,15 +18,15 @@ from azure_swarm.engine_api import (
     automation,
     comparison,
     disk,
-    judgement,
     mounts,
+    rollout_status,
 )
 from azure_swarm.engine_api.nodes import has_expired, read_hostname, read_node
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import endpoints, site_probes
 from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.membership import quorum
-from azure_swarm.providers.swarm.services import revival
+from azure_swarm.providers.swarm.services import restart_stopped
 from azure_swarm.providers.swarm.volumes import anonymous_volumes
 
 Plain = Mapping[str, Any]
@@ -163,8 +163,8 @@ class Swarm:
 
         Tasks on a node that is down are excluded, although swarm still counts them as running.
         """
-        alive = judgement.list_alive(self.list_tasks(name), self.nodes)
-        return judgement.list_in(alive, "running")
+        alive = rollout_status.list_alive(self.list_tasks(name), self.nodes)
+        return rollout_status.list_in(alive, "running")
 
     def list_volume_mounts(self, name: str) -> list[tuple[str, Plain]]:
         """List the named volumes that a service's running tasks mount, with the host."""
@@ -174,21 +174,21 @@ class Swarm:
             for mount in Service(Task(task).spec).volumes
         ]
 
-    def judge(self, service: Plain) -> judgement.Judgement:
+    def judge(self, service: Plain) -> rollout_status.Judgement:
         """Evaluate a service's rollout status in the same way as `up`.
 
         The service also counts as failed if swarm does not replace a task that has ended.
         """
         tasks = self.list_tasks(service["Spec"]["Name"])
-        result = judgement.judge(service, tasks, self.nodes)
+        result = rollout_status.judge(service, tasks, self.nodes)
         if self.list_unreplaced(service):
-            return dataclasses.replace(result, verdict=judgement.Verdict.FAILED)
+            return dataclasses.replace(result, verdict=rollout_status.Verdict.FAILED)
         return result
 
     def list_unreplaced(self, service: Plain) -> list[Plain]:
         """List the last task of each replica slot in which swarm will not start a replacement."""
         tasks = self.list_tasks(service["Spec"]["Name"])
-        return revival.list_unreplaced(service, tasks[::-1], self.nodes)
+        return restart_stopped.list_unreplaced(service, tasks[::-1], self.nodes)
 
     @property
     def quorum(self) -> Quorum:
@@ -225,7 +225,7 @@ def _list_loop(spec: Plain, tasks: Sequence[Plain], now: float) -> list[Plain]:
     ended = []
     for task in tasks:
         state = task["Status"]["State"]
-        if state in judgement.FAILED_STATES:
+        if state in rollout_status.FAILED_STATES:
             ended.append(task)
         elif state == "complete" and Service(spec).may_end:
             # Failures before a successful run no longer count.

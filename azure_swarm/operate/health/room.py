@@ -2,7 +2,7 @@
 
 import math
 
-from azure_swarm.engine_api import automation, constraints, judgement
+from azure_swarm.engine_api import automation, constraints, rollout_status
 from azure_swarm.operate.health.observations import Observation, Swarm
 from azure_swarm.operate.messages import Finding
 
@@ -26,10 +26,10 @@ def find_shortage(observation: Observation, swarm: Swarm, name: str) -> Finding 
         "Spec": {"Role": "worker"},
         "Description": {**workers[0]["Description"], "Hostname": ""},
     }
-    if not judgement.suits(spec, newcomer):
+    if not rollout_status.suits(spec, newcomer):
         return None
 
-    alive = judgement.list_alive(swarm.list_tasks(name), swarm.nodes)
+    alive = rollout_status.list_alive(swarm.list_tasks(name), swarm.nodes)
     places = [task["NodeID"] for task in alive if task.get("NodeID")]
     most = max(places.count(worker["ID"]) for worker in workers)
     missing = wanted - len(places)

@@ -161,7 +161,7 @@ def needs_logs(survey: Survey) -> bool:
     if survey.error or not _has_routes(survey):
         return True
     return any(
-        _find_certificate_trouble(survey, site.name)
+        _find_certificate_problem(survey, site.name)
         or not _leads_here(survey, site.name)
         for site in survey.plan.sites
     )
@@ -213,8 +213,8 @@ def check_names(observation: Observation) -> list[Finding]:
 
     findings = []
     for name in sorted({site.name for site in survey.plan.sites}):
-        trouble = _find_certificate_trouble(survey, name)
-        if name in https_names and not trouble:
+        problem = _find_certificate_problem(survey, name)
+        if name in https_names and not problem:
             continue
 
         lines = (_quote(refusals[name]),) if name in refusals else ()
@@ -229,23 +229,23 @@ def check_names(observation: Observation) -> list[Finding]:
                 "addresses are expected."
             )
             command = observation.commands.make("doctor")
-            if trouble:
+            if problem:
                 why += (
-                    f" {trouble} Once DNS is correct, a restart requests a certificate "
+                    f" {problem} Once DNS is correct, a restart requests a certificate "
                     "immediately. If you no longer use the name, remove it from its "
                     "label."
                 )
                 command = restart
             findings.append(Finding(what, why, command, lines))
-        elif trouble and _RATE_LIMITED in refusals.get(name, ""):
+        elif problem and _RATE_LIMITED in refusals.get(name, ""):
             why = (
                 "The certificate authority's rate limit was reached, so a restart does "
                 f"not help. {CERTIFICATES} retries automatically, and other hostnames "
                 "are not delayed."
             )
             command = observation.commands.make("doctor")
-            findings.append(Finding(trouble, why, command, lines))
-        elif trouble:
+            findings.append(Finding(problem, why, command, lines))
+        elif problem:
             why = (
                 "The certificate authority must reach the hostname on port 80. "
                 "The first certificate takes about 70 s. "
@@ -253,11 +253,11 @@ def check_names(observation: Observation) -> list[Finding]:
                 "A restart retries immediately."
             )
             about = [causes.health(CERTIFICATES)]
-            findings.append(Finding(trouble, why, restart, lines, about))
+            findings.append(Finding(problem, why, restart, lines, about))
     return findings
 
 
-def _find_certificate_trouble(survey: Survey, name: str) -> str:
+def _find_certificate_problem(survey: Survey, name: str) -> str:
     """Describe the problem with a hostname's certificate; empty if there is no known problem."""
     if name not in survey.certificates:
         return ""

@@ -5,7 +5,7 @@ Swarm does not rebalance running tasks when a worker joins or recovers.
 
 import collections
 
-from azure_swarm.engine_api import Service, homes, judgement
+from azure_swarm.engine_api import Service, homes, rollout_status
 from azure_swarm.hints import Hints
 from azure_swarm.operate.health.observations import Plain, Swarm
 
@@ -32,7 +32,7 @@ def make_hint(swarm: Swarm | None, commands: Hints) -> str:
     for service in swarm.services:
         name = service["Spec"]["Name"]
         is_crowded = any(load[node_id] > 1 for node_id in places.get(name, ()))
-        takers = judgement.list_eligible(service, empty)
+        takers = rollout_status.list_eligible(service, empty)
         if is_crowded and takers and _may_move(service["Spec"]):
             movable[name] = takers
     if not movable:

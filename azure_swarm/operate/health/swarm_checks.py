@@ -12,9 +12,9 @@ from azure_swarm.engine_api import (
     Task,
     automation,
     constraints,
-    judgement,
     names,
     platforms,
+    rollout_status,
 )
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import causes, failed_releases, jobs, lost_quorum, room
@@ -28,7 +28,7 @@ from azure_swarm.operate.health.observations import (
     list_drift,
 )
 from azure_swarm.operate.messages import Finding
-from azure_swarm.providers.swarm.services import revival
+from azure_swarm.providers.swarm.services import restart_stopped
 
 LOST_MACHINE = (
     "If the machine was deleted, 'refresh' removes it from the state, and 'up' creates "
@@ -405,13 +405,15 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
     findings = []
     for service in swarm.services:
         result = swarm.judge(service)
-        if result.verdict is not judgement.Verdict.FAILED:
+        if result.verdict is not rollout_status.Verdict.FAILED:
             continue
 
         name = service["Spec"]["Name"]
-        update = judgement.get_update_state(service)
+        update = rollout_status.get_update_state(service)
         unreplaced = swarm.list_unreplaced(service)
-        stopped = [task for task in unreplaced if revival.is_blameless(service, task)]
+        stopped = [
+            task for task in unreplaced if restart_stopped.is_blameless(service, task)
+        ]
         about = [causes.spec(name)]
         if stopped:
             finding = _explain_stop(observation, name, stopped[0])
@@ -449,7 +451,7 @@ def check_one_off_jobs(observation: Observation, swarm: Swarm) -> list[Finding]:
         tasks = swarm.list_tasks(name)
         source, command = find_source(observation, name)
         why = (
-            f"It has not succeeded{judgement.quote_errors(tasks)}. "
+            f"It has not succeeded{rollout_status.quote_errors(tasks)}. "
             f"Fix the job{source}. "
             "The next 'up' runs it again, and then updates the services that wait for it."
         )
@@ -541,7 +543,7 @@ def check_pending_tasks(observation: Observation, swarm: Swarm) -> list[Finding]
     pending: dict[str, list[Plain]] = collections.defaultdict(list)
     for task in swarm.tasks:
         name = services.get(task["ServiceID"])
-        if not name or not judgement.finds_no_node([task]):
+        if not name or not rollout_status.finds_no_node([task]):
             continue
         goal = "complete" if automation.find_schedule(swarm.specs[name]) else "running"
         if task["DesiredState"] == goal:

@@ -4,7 +4,7 @@ import dataclasses
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import NodeFacts, Service, automation, judgement
+from azure_swarm.engine_api import NodeFacts, Service, automation, rollout_status
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import failed_releases, site_checks, status
 from azure_swarm.operate.health.live_releases import LiveReleases
@@ -136,9 +136,9 @@ def _check_services(seen: Observation, swarm: Swarm) -> Iterator[str]:
             yield f"service {spec.name} is waiting for the data disk"
         elif running < wanted:
             yield f"service {spec.name} runs {running} of {messages.count(wanted, 'task')}"
-        elif verdict is judgement.Verdict.FAILED:
+        elif verdict is rollout_status.Verdict.FAILED:
             yield f"service {spec.name} has failed"
-        elif verdict is judgement.Verdict.PENDING:
+        elif verdict is rollout_status.Verdict.PENDING:
             yield f"service {spec.name} has not converged"
     for slot in swarm.list_restart_loops(swarm.read_at):
         yield f"task {slot} keeps restarting"
@@ -149,7 +149,9 @@ def _count_wanted(seen: Observation, service: Mapping[str, Any]) -> int:
     spec = Service(service)
     if spec.is_job or spec.is_daemon or automation.find_schedule(service["Spec"]):
         return 0
-    if seen.swarm and judgement.runs_once(service, seen.swarm.list_tasks(spec.name)):
+    if seen.swarm and rollout_status.runs_once(
+        service, seen.swarm.list_tasks(spec.name)
+    ):
         return 0
     recorded = seen.desired.services.get(spec.name)
     if recorded is None or automation.find_range(recorded):

@@ -4,7 +4,7 @@ import math
 from collections.abc import Callable, Collection
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, automation, judgement
+from azure_swarm.engine_api import ApiObject, automation, rollout_status
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import convergence, explanations
 from azure_swarm.providers.swarm.transport import waiting
@@ -15,7 +15,7 @@ async def plan_run(client: SwarmClient, service_id: str) -> str:
     """Return a sentence that tells the user the effect of running a scheduled job now."""
     service, tasks, nodes = await convergence.read_service(client, service_id)
     name = service["Spec"]["Name"]
-    if judgement.list_alive(tasks, nodes):
+    if rollout_status.list_alive(tasks, nodes):
         return (
             f"{name} is currently running. "
             "That run will be stopped, and a new run will start."
@@ -42,10 +42,10 @@ async def run_job(
 
     async def probe(waiter: waiting.Waiter) -> bool | None:
         service, tasks, nodes = await convergence.read_service(client, service_id)
-        result = judgement.judge(unscheduled, tasks, nodes)
-        if result.verdict is judgement.Verdict.DONE:
+        result = rollout_status.judge(unscheduled, tasks, nodes)
+        if result.verdict is rollout_status.Verdict.DONE:
             return True
-        if result.verdict is judgement.Verdict.FAILED:
+        if result.verdict is rollout_status.Verdict.FAILED:
             failed = [task for task in tasks if task["ID"] in result.failed]
             output = await explanations.explain(client, failed, secrets)
             raise kit.ResourceError(f"Job '{name}' failed: {result.text}.{output}")
@@ -54,15 +54,15 @@ async def run_job(
             raise kit.ResourceError(
                 f"Job '{name}' was changed or started again, which has ended this run."
             )
-        alive = judgement.list_alive(tasks, nodes)
+        alive = rollout_status.list_alive(tasks, nodes)
         if result.running and not alive:
             raise kit.ResourceError(
                 f"Job '{name}' was interrupted, because its host went down."
             )
-        if judgement.finds_no_node(alive):
+        if rollout_status.finds_no_node(alive):
             raise kit.ResourceError(
                 f"Job '{name}' starts when a host can take it"
-                f"{judgement.quote_errors(alive)}."
+                f"{rollout_status.quote_errors(alive)}."
             )
 
         if result.text != waiter.last_seen:

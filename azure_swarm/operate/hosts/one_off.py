@@ -21,8 +21,8 @@ from azure_swarm.engine_api import (
     constraints,
     databases,
     homes,
-    judgement,
     names,
+    rollout_status,
 )
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import openssh, pipes, tasks
@@ -214,7 +214,7 @@ async def _choose_node(
     """Return the ID of a node that may run a service and already has its image."""
     _, found, nodes = await convergence.read_service(client, service["ID"])
     active = [node["ID"] for node in nodes if node["Spec"]["Availability"] == "active"]
-    for task in judgement.list_alive(found, nodes):
+    for task in rollout_status.list_alive(found, nodes):
         has_image = Service(Task(task).spec).image == Service(service).image
         if has_image and Task(task).keeps_running and task["NodeID"] in active:
             return str(task["NodeID"])
@@ -255,11 +255,11 @@ async def _wait_for_task(
 
     async def probe(_waiter: waiting.Waiter) -> ApiObject | None:
         _, found, nodes = await convergence.read_service(client, job_id)
-        if reached := judgement.list_in(found, *states):
+        if reached := rollout_status.list_in(found, *states):
             return reached[0]
-        is_lost = found and not judgement.list_alive(found, nodes)
-        if is_lost or judgement.finds_no_node(found):
-            errors = judgement.quote_errors(found)
+        is_lost = found and not rollout_status.list_alive(found, nodes)
+        if is_lost or rollout_status.finds_no_node(found):
+            errors = rollout_status.quote_errors(found)
             raise operate.ToolError(f"The command has no host to run on{errors}.")
         return None
 
@@ -274,7 +274,9 @@ async def _list_forgotten(client: SwarmClient) -> list[ApiObject]:
     limit = datetime.datetime.now(datetime.UTC) - datetime.timedelta(hours=1)
     old = {
         task["ServiceID"]
-        for task in judgement.list_in(await convergence.list_tasks(client, {}), *_ENDED)
+        for task in rollout_status.list_in(
+            await convergence.list_tasks(client, {}), *_ENDED
+        )
         if datetime.datetime.fromisoformat(task["Status"]["Timestamp"]) < limit
     }
     services = await client.request("GET", "/services") or []
@@ -295,5 +297,5 @@ async def _remove(client: SwarmClient, jobs: Iterable[ApiObject]) -> None:
             client,
             Service(job).name,
             job["ID"],
-            seconds=_STOP_SECONDS + judgement.get_step_seconds(job),
+            seconds=_STOP_SECONDS + rollout_status.get_step_seconds(job),
         )

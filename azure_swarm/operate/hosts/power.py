@@ -14,7 +14,7 @@ from azure_swarm.operate.hosts import recovery
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.transport import absence
+from azure_swarm.providers.swarm.transport import manager_errors
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
 _BOOT_SECONDS = 600.0
@@ -58,18 +58,22 @@ def find_stopped(stack: Stack) -> Stopped:
 
 
 @contextlib.contextmanager
-def explain_silence(stack: Stack) -> Iterator[None]:
+def explain_stopped_hosts(stack: Stack) -> Iterator[None]:
     """Replace a connection or quorum error with advice to start the VMs, if stopped VMs caused it.
 
     Querying Azure takes seconds, so the VMs' power state is checked only after a failure.
     """
     try:
         yield
-    except (kit.NoAnswer, absence.QuorumLost) as error:
+    except (kit.NoAnswer, manager_errors.QuorumLost) as error:
         for stopped in map(find_stopped, stack.public.list_chosen()):
             if stopped.blocks:
                 raise operate.ToolError(f"{stopped.advice}.") from error
         raise
+
+
+# The former name, kept for existing callers.
+explain_silence = explain_stopped_hosts
 
 
 def list_stopped(stack: Stack, machines: Mapping[str, str]) -> list[str]:

@@ -12,7 +12,7 @@ from azure_swarm.engine_api.nodes import LocalState
 from azure_swarm.operate import terminal
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.membership import unlocking
-from azure_swarm.providers.swarm.services import convergence, revival
+from azure_swarm.providers.swarm.services import convergence, restart_stopped
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import (
     QuorumLost,
@@ -162,7 +162,7 @@ class Managers:
         ids = {
             service["ID"]
             for service in services
-            if revival.may_stay_down(service["Spec"])
+            if restart_stopped.may_stay_down(service["Spec"])
         }
         if not ids:
             return
@@ -176,7 +176,9 @@ class Managers:
 
         what = "the hosts to report their tasks"
         await waiting.wait_for(what, probe, seconds=seconds)
-        down = await revival.start_again(client, revival.may_have_ended_with_host)
+        down = await restart_stopped.start_again(
+            client, restart_stopped.may_have_ended_with_host
+        )
         for service in down:
             name = service["Spec"]["Name"]
             terminal.log(

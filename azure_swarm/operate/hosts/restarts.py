@@ -17,7 +17,7 @@ from typing import Any
 
 from azure_swarm import hints
 from azure_swarm.boot import host_names
-from azure_swarm.engine_api import ApiObject, Service, Task, comparison, judgement
+from azure_swarm.engine_api import ApiObject, Service, Task, comparison, rollout_status
 from azure_swarm.engine_api.nodes import LocalState, Role, read_hostname
 from azure_swarm.operate.hosts import host_script
 from azure_swarm.operate.stack import state
@@ -363,7 +363,7 @@ async def restart_service(
     """
     started = time.monotonic()
     service, tasks, _ = await convergence.read_service(client, service_id)
-    baseline = judgement.make_baseline(tasks)
+    baseline = rollout_status.make_baseline(tasks)
 
     def progress(text: str) -> None:
         elapsed = time.monotonic() - started

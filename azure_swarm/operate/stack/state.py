@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import arm, operate, ssh
-from azure_swarm.arm import catalogue, disk_backup, doors
+from azure_swarm.arm import catalogue, disk_backup, temporary_rules
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import Service, homes, mounts, names
 
@@ -476,7 +476,7 @@ def drop_back_references(export: _Export) -> dict[str, Any]:
         for path in type_.back_references:
             resource["inputs"] = _drop(resource["inputs"], path.split("."))
         for part in ("inputs", "outputs"):
-            doors.drop(resource["type"], resource.get(part) or {})
+            temporary_rules.drop(resource["type"], resource.get(part) or {})
     return result
 
 
