@@ -150,7 +150,7 @@ def test_a_second_run_changes_nothing_and_asks_nothing(notes, capsys):
     assert (code, report["created"], report["appended"]) == (0, [], {})
     assert (report["public_ports"], report["closed_ports"]) == ([80, 5432], [])
     assert "deploy/Pulumi.test.yaml" in report["kept"]
-    assert any(text.startswith("Stack test is refused") for text in report["warnings"])
+    assert any(text.startswith("Stack test is invalid") for text in report["warnings"])
 
 
 def test_the_text_ends_with_the_next_commands(first_run, monkeypatch, capsys):
