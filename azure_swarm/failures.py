@@ -18,8 +18,8 @@ _EXPLAINED = 32
 The language host then adds no message of its own.
 """
 _KEPT = (
-    "Nothing is deleted until every resource succeeds: "
-    "fix the errors above, then run again."
+    "Nothing is deleted until every resource succeeds. "
+    "Fix the errors above, and run the update again."
 )
 PREVENTED = "_prevents_deletes"
 """The attribute that marks a parent whose resources prevent deletes when they fail.

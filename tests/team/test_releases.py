@@ -206,7 +206,7 @@ def test_a_failed_up_ends_with_its_cause_and_the_serving_release(ada):
     cause, *details = result.text.partition("The update failed.\n")[2].splitlines()
     assert result.code
     assert cause.startswith("  Service 'notes_web' failed")
-    assert "was restored to its previous version" in " ".join(details)
+    assert "was restored to its previous version" in details[-4]
     assert details[-3:] == [
         "Serving now:",
         "  notes_web: release 1, 1 running task",

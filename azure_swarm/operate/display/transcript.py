@@ -7,7 +7,8 @@ from azure_swarm.operate.display import plans, progress, screen, service_changes
 from azure_swarm.operate.stack import events, state
 
 _LABELS = {events.Severity.NOTE: "Note", events.Severity.WARNING: "Warning"}
-_GENERIC_ERRORS = ("update failed", "preview failed")
+# These follow every failure, and do not name its cause.
+_GENERIC_ERRORS = re.compile(r"(update|preview) failed$|Nothing is deleted until")
 _STOPPING = screen.Row(
     "Stopping",
     "Waiting for the running steps to end. Press Ctrl-C again to stop immediately.",
@@ -85,7 +86,7 @@ class Transcript:
             self._show_once(events.Severity.NOTE, line)
 
     def _add_error(self, text: str) -> None:
-        is_redundant = self.errors and text in _GENERIC_ERRORS
+        is_redundant = self.errors and _GENERIC_ERRORS.match(text)
         if text not in self.errors and not is_redundant:
             self.errors.append(text)
 

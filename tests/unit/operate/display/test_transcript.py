@@ -53,6 +53,21 @@ def test_a_message_is_neither_markup_nor_a_terminal_command(output, capsys):
     assert capsys.readouterr().out == "Warning   [red]a[/b] :smile: b\n"
 
 
+def test_a_terminal_wraps_sentences_but_not_commands(capsys, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "30")
+    message = (
+        "This sentence needs two rows.\nRun 'azure-swarm up -s prod --cloud azure'."
+    )
+
+    play(say("info", message), output=screen.LiveScreen)
+
+    assert capsys.readouterr().out.splitlines() == [
+        "Note      This sentence needs",
+        "          two rows.",
+        "          Run 'azure-swarm up -s prod --cloud azure'.",
+    ]
+
+
 def test_an_error_before_the_engine_starts_keeps_all_its_lines():
     listener = play("error: the stack is currently locked", "  by ada at 10:00")
 
