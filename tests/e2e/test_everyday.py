@@ -276,7 +276,7 @@ def test_an_edit_is_previewed_and_a_restart_of_sshd_during_its_up_does_no_harm(d
     }
 
     with dev.load() as tally, dev.running_up() as run:
-        run.wait_for_output("tasks run the wanted spec")
+        run.wait_for_output("tasks are up to date")
         mishaps.restart_sshd(dev)
         code, output = run.finish()
 
@@ -292,7 +292,7 @@ def test_data_follows_another_storage_host(dev):
     previewed = dev.pulumi("preview")
     dev.make("up")
 
-    assert "Stops while the disk with its volumes moves to worker-0-" in previewed
+    assert "These services stop while the data disk moves to worker-0-" in previewed
     assert [task["Node"].rpartition("-")[0] for task in dev.tasks("shop_store")] == [
         "worker-0"
     ]

@@ -137,7 +137,7 @@ def test_a_run_takes_one_snapshot_and_keeps_five(sandbox, stack, capsys):
         listed["name"] for listed in run(capsys, backups.run, open_stack(stack))
     ]
     assert messages == [
-        f"Snapshot {newest} has the volumes as they were before this update."
+        f"Snapshot {newest} contains the volumes as they were before this update."
     ]
     assert older == [f"before-up-2026010{day}-0" for day in (5, 4, 3, 2)]
 
