@@ -74,22 +74,24 @@ SITES: Mapping[str, str] = {
 _HEAD = """\
 # Day two, measured
 
-Each row changes something in the sandbox while ten clients send requests through the load balancer. Eight of them use
-the shop, whose edge publishes its port in `host` mode. Four of these open a new connection for each request. The other
-two use an application with a port in `ingress` mode, and always open new connections. `make test-day-two` writes this
-page: after each scenario that succeeds, its row.
+This page shows how many requests fail during maintenance and outages. Each scenario runs in the
+sandbox while ten clients send requests through the load balancer. Eight clients use the example shop,
+whose edge proxy publishes its port in `host` mode, and four of those eight open a new connection for
+each request. The remaining two clients use an application with a port in `ingress` mode, and always
+open new connections. `make test-day-two` updates a scenario's row only when it succeeds, so the rows
+may come from different versions.
 
-The shop's store stops while the disk with its volume moves to a new host. The API waits 20 seconds for it, and then
-answers 503.
+The shop's store stops while the data disk moves to a new host. The API waits 20 seconds for the store,
+and then responds with 503.
 
 | scenario | `host`: failures | of requests | `ingress`: failures | of requests | allowed | seconds |
 | --- | ---: | ---: | ---: | ---: | --- | ---: |
 """
 _SITES_HEAD = """
 ## Sites
-These rows have the setting [`sites`](sites.md), one manager, two workers, and certificates that last five minutes. Four
-clients ask for the shop's page over HTTPS, and four for that of another application. All verify the certificate, and
-half of them keep their connection.
+These scenarios use the setting [`sites`](sites.md), one manager, two workers, and certificates that
+are valid for five minutes. Four clients request the shop's page over HTTPS, and four request another
+application's page. All clients verify the certificate, and half of them reuse their connection.
 
 | scenario | shop: failures | of requests | other: failures | of requests | allowed | seconds |
 | --- | ---: | ---: | ---: | ---: | --- | ---: |

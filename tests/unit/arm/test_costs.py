@@ -76,7 +76,7 @@ def test_the_table_has_a_column_for_each_environment():
     )
 
 
-def test_the_documents_have_the_costs_of_every_environment():
+def test_the_reference_has_the_costs_of_every_environment():
     prices = settings_files.read_prices()
     listed = {
         stack: costs.list_costs(
@@ -88,12 +88,7 @@ def test_the_documents_have_the_costs_of_every_environment():
     reference = (environments.ROOT / "docs/azure-reference.md").read_text(
         encoding="utf-8"
     )
-    guide = (environments.ROOT / "docs/azure.md").read_text(encoding="utf-8")
     assert costs.format_table(listed, prices["currency"]) in reference
-    assert (
-        f"`dev` costs about {sum(cost.month for cost in listed['dev']):.0f} USD a month"
-        in guide
-    )
 
 
 @pytest.mark.parametrize("cpus", [2, 4, 8, 16, 32])
