@@ -68,14 +68,14 @@ def test_a_change_is_a_release(user, curl):
 
 
 def test_the_release_is_taken_back(user, curl):
-    guide.follow(user, "docs/tutorial.md#5-take-it-back")
+    guide.follow(user, "docs/tutorial.md#5-roll-back")
 
     assert user.run("bash", "-c", curl) == "Hello\n"
 
 
 def test_a_branch_comes_and_goes(user, curl):
     up, _, listed, _ = guide.follow(
-        user, "docs/branches.md#an-address-for-each-pull-request"
+        user, "docs/branches.md#deploy-a-preview-environment"
     )
 
     assert "https://pr-12.hello.example.org" in up
@@ -84,6 +84,6 @@ def test_a_branch_comes_and_goes(user, curl):
 
 
 def test_nothing_is_left(user):
-    guide.follow(user, "docs/tutorial.md#6-remove-it")
+    guide.follow(user, "docs/tutorial.md#6-delete-the-environment")
 
     assert user.sandbox.leftovers() == []
