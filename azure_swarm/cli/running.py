@@ -1,4 +1,8 @@
-"""Prepares the environment and checks prerequisites, then runs a command on a stack."""
+"""Prepares the environment and checks prerequisites, then runs a command on a stack.
+
+Modules that are only needed after the command, or for an option, are imported lazily. They
+would add a fifth to the time until `status` and `logs` start Pulumi.
+"""
 
 import contextlib
 import os
@@ -10,10 +14,9 @@ from azure_swarm import operate, setup
 from azure_swarm.arm import doors
 from azure_swarm.cli import commands
 from azure_swarm.operate import clouds, projects, settings_files, terminal
-from azure_swarm.operate.azure import admission
-from azure_swarm.operate.deployment import promotion, runs
-from azure_swarm.operate.hosts import power
+from azure_swarm.operate.deployment import runs
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.providers import kit
 
 
 def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
@@ -54,14 +57,21 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
         if address:
             source = options["source"] if name == "promote" else ""
             contexts.enter_context(_admit(stack, address, command, source))
-        contexts.enter_context(power.explain_silence(stack))
-        code = int(module.run(stack, **options))
+        try:
+            code = int(module.run(stack, **options))
+        except kit.ResourceError:
+            from azure_swarm.operate.hosts import power
+
+            with power.explain_stopped_hosts(stack):
+                raise
     has_deployed = command.deploys and stack.has_read_state
     # With a personal key, `logs` reaches the hosts without reading secrets.
     has_access = stack.has_read_secrets or (name == "logs" and stack.has_read_state)
     if (has_deployed or has_access) and not address:
         # The sweep asks Azure, which must not delay the result in a pipe.
         sys.stdout.flush()
+        from azure_swarm.operate.azure import admission
+
         admission.sweep(stack)
     if command.deploys and code == 0 and not options.get("as_json"):
         runs.record_backend(stack)
@@ -81,6 +91,9 @@ def _admit(
     Only the firewalls that the command needs are opened. These may include the
     firewalls of the stack that images are promoted from.
     """
+    from azure_swarm.operate.azure import admission
+    from azure_swarm.operate.deployment import promotion
+
     admission.require_address(stack, address)
     if command.subject in (commands.Subject.LOOK, commands.Subject.ENTER):
         # The registry's firewall takes minutes to open, and only Docker needs it.
