@@ -86,6 +86,7 @@ def test_status_shows_the_application(user, url):
     assert [(one["name"], one["succeeded"]) for one in status["urls"]] == [
         ("notes_web:80", True)
     ]
+    assert (status["release"], status["url"]) == (1, status["urls"][0]["url"])
 
 
 def test_logs_have_the_output_of_a_service(user, url):

@@ -262,3 +262,9 @@ def test_an_up_of_the_old_version_ends_a_promotion(lab, old, ada):
 @pytest.mark.long
 def test_a_rollback_takes_a_snapshot_before_the_first_update_of_this_version(ada):
     assert "notes_web: Snapshot before-up-" in ada.must("rollback 1 --yes").text
+
+
+def test_status_finds_the_release_of_a_stack_without_a_record(ada):
+    commit = ada.git("rev-parse", "HEAD~1")[:10]
+
+    assert ada.must("status").stdout.startswith(f"Healthy. Release 2, commit {commit}")
