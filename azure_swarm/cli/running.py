@@ -11,7 +11,7 @@ import sys
 from typing import Any
 
 from azure_swarm import operate, setup
-from azure_swarm.arm import doors
+from azure_swarm.arm import temporary_rules
 from azure_swarm.cli import commands
 from azure_swarm.operate import clouds, projects, settings_files, terminal
 from azure_swarm.operate.deployment import runs
@@ -46,7 +46,9 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
     if command.announces_stack:
         terminal.log(f"{cloud.name}: {stack.name}")
     if command.needs_docker and stack.cluster:
-        terminal.log(f"Pulumi works on the whole stack, not only on {stack.cluster}.")
+        terminal.log(
+            f"This command affects the whole stack, not only cluster {stack.cluster}."
+        )
     if command.needs_settings:
         settings_files.read(stack.name, project.folder)
     if command.deploys and not cloud.is_real and not address:
@@ -97,15 +99,17 @@ def _admit(
     admission.require_address(stack, address)
     if command.subject in (commands.Subject.LOOK, commands.Subject.ENTER):
         # The registry's firewall takes minutes to open, and only Docker needs it.
-        registry = [doors.REGISTRY] if command.needs_docker else []
-        return admission.admit([stack], address, doors.GROUP, *registry)
+        registry = [temporary_rules.REGISTRY] if command.needs_docker else []
+        return admission.admit([stack], address, temporary_rules.GROUP, *registry)
 
     stacks = [stack]
     if not source and settings_files.runs_our_program(stack.project.folder):
         source = stack.settings[promotion.FROM]
     if source not in ("", stack.name):
         stacks.append(stack.open_other(source))
-    return admission.admit(stacks, address, doors.GROUP, doors.REGISTRY)
+    return admission.admit(
+        stacks, address, temporary_rules.GROUP, temporary_rules.REGISTRY
+    )
 
 
 def _require_readable_secrets(stack: Stack) -> None:
@@ -121,9 +125,9 @@ def _require_readable_secrets(stack: Stack) -> None:
     except operate.ToolError as error:
         if "message authentication failed" in str(error):
             raise operate.ToolError(
-                f"{file.name} has a secret that was encrypted for another place, since "
-                "each sandbox and Azure have their own keys: set it again here, or give "
-                "this place a stack of its own."
+                f"{file.name} has a secret that was encrypted with a different key. Azure and "
+                "each sandbox use their own keys. Set the secret again here, or use a "
+                "separate stack."
             ) from error
 
 

@@ -143,7 +143,7 @@ class SshHosts:
             ) from error
         except (asyncssh.Error, OSError) as error:
             raise HostUnreachable(
-                f"Host '{host}' was lost during a command: {_describe(error)}."
+                f"The connection to host '{host}' was lost during a command: {_describe(error)}."
             ) from error
 
         _require_success(
@@ -166,7 +166,7 @@ class SshHosts:
                 process.close()
         except (asyncssh.Error, OSError) as error:
             raise HostUnreachable(
-                f"Host '{host}' was lost during a command: {_describe(error)}."
+                f"The connection to host '{host}' was lost during a command: {_describe(error)}."
             ) from error
         _require_success(host, process.exit_status, errors.decode(errors="replace"))
 
@@ -286,7 +286,9 @@ def _load_keys(
 
 def _require_success(host: str, exit_status: int | None, output: str) -> None:
     if exit_status is None:
-        raise HostUnreachable(f"Host '{host}' was lost during a command.")
+        raise HostUnreachable(
+            f"The connection to host '{host}' was lost during a command."
+        )
     if exit_status != 0:
         text = output.strip() or f"exit status {exit_status}"
         raise kit.ResourceError(f"A command on host '{host}' failed: {text}")
@@ -388,10 +390,12 @@ class SocketEngine:
 
     def _make_unreachable(self, error: Exception) -> HostUnreachable:
         return HostUnreachable(
-            f"The engine of host '{self._host}' does not answer: {_describe(error)}."
+            f"The engine of host '{self._host}' does not respond: {_describe(error)}."
         )
 
     def _require_accepted(self, status: int, content: bytes) -> None:
         if status >= _BAD_REQUEST:
-            fallback = f"The engine of '{self._host}' answered {status}."
+            fallback = (
+                f"The engine of host '{self._host}' returned HTTP status {status}."
+            )
             raise EngineError(status, kit.read_message(content) or fallback)

@@ -171,7 +171,7 @@ def test_an_answer_that_is_cut_off_is_an_unreachable_engine(server):
 
     with pytest.raises(
         HostUnreachable,
-        match="does not answer: the connection closed before the response was complete",
+        match="does not respond: the connection closed before the response was complete",
     ):
         _run(server, use)
 
@@ -318,7 +318,7 @@ def test_a_missing_socket_is_an_unreachable_engine(server):
 
     without = dataclasses.replace(server, docker_socket="/nowhere/docker.sock")
     with pytest.raises(
-        HostUnreachable, match="The engine of host 'localhost' does not answer"
+        HostUnreachable, match="The engine of host 'localhost' does not respond"
     ):
         _run(without, use)
 
