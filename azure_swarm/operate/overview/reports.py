@@ -15,13 +15,12 @@ from azure_swarm.operate.health import (
     endpoints,
     inspection,
     last_backup,
-    live_releases,
     site_probes,
     spreading,
     status,
-    verdicts,
 )
 from azure_swarm.operate.health.observations import Observation, Swarm
+from azure_swarm.operate.overview import live_releases, verdicts
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit

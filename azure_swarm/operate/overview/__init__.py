@@ -1,0 +1,1 @@
+"""The result of `status`, which combines the health checks with the release record."""
