@@ -1,5 +1,6 @@
 """Shows the events of one Pulumi run, and keeps its plan and its errors for the result."""
 
+import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
