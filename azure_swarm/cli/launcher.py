@@ -4,6 +4,8 @@ Two processes may run before the help appears, so each imports only the modules 
 needs.
 """
 
+import atexit
+import gc
 import itertools
 import locale
 import os
@@ -15,6 +17,7 @@ from azure_swarm import hints, operate
 from azure_swarm.cli import global_options
 from azure_swarm.operate import terminal
 
+_OBJECTS_PER_COLLECTION = 200_000
 _CALLED_AS = "AZURE_SWARM_CALLED_AS"
 # These must respond immediately, so they skip installing the pinned version.
 _QUICK = {"-h", "--help", "--version", "completion", "names"}
@@ -22,6 +25,10 @@ _QUICK = {"-h", "--help", "--version", "completion", "names"}
 
 def main(program: str = hints.SCRIPT) -> int:
     """Run the command line of this process, and return its exit code."""
+    # Imports create many objects and little garbage, and the exit frees all memory anyway.
+    gc.set_threshold(_OBJECTS_PER_COLLECTION)
+    atexit.register(gc.freeze)
+
     arguments = sys.argv[1:]
     called_as = os.environ.pop(_CALLED_AS, "")
     try:
