@@ -44,6 +44,11 @@ class Defaults:
         return self.version >= 2
 
     @property
+    def compresses_user_data(self) -> bool:
+        """True if the custom data of a new swarm host is compressed with gzip."""
+        return self.version >= 2
+
+    @property
     def guards_backend(self) -> bool:
         """True if the project records its backend, and a new stack there needs consent."""
         return self.version >= 2

@@ -500,6 +500,7 @@ class Cluster:
                 name = f"{self._prefix}{role}s"
                 sets[role] = container_host.AvailabilitySet(name, set_args, self._opts)
 
+        rules = defaults.Defaults(self._args.get("defaults_version", defaults.OLDEST))
         hosts = {}
         for host in self._plan:
             # A host needs no protection if the volumes are on the data disk, which outlives it.
@@ -511,6 +512,7 @@ class Cluster:
                 "zone": host.zone,
                 "protect": self._protect and holds_data,
                 "automation": self._automation,
+                "compress_user_data": rules.compresses_user_data,
             }
             if self.ingress is not None:
                 args["ingress"] = self.ingress

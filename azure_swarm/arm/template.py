@@ -10,7 +10,7 @@ from typing import Any
 
 import yaml
 
-from azure_swarm import arm
+from azure_swarm import arm, custom_data
 from azure_swarm.arm import catalogue, disk_backup, expressions
 
 LOCATION = "location"
@@ -159,13 +159,13 @@ def _list_outage_alerts(resources: Sequence[arm.Resource]) -> set[str]:
     return {one.name for one in resources if one.token == catalogue.OUTAGE_ALERTS}
 
 
-def strip_identity(custom_data: str) -> str:
+def strip_identity(encoded: str) -> str:
     """Return the text of a host's user-data without its SSH identity and its name.
 
     These make the user-data secret and unique. A host without an SSH identity generates
     its own keys.
     """
-    text = base64.b64decode(custom_data).decode()
+    text = custom_data.decompress(base64.b64decode(encoded)).decode()
     if text.startswith(_CLOUD_CONFIG):
         document = yaml.safe_load(text)
         shared = {
@@ -275,12 +275,12 @@ def _make_resource(
     user_data_parameter = expressions.make_parameter_name(resource.name, "UserData")
     own_user_data = expressions.get_parameter(user_data_parameter)
     shared_user_data = f"base64(variables('{user_data}'))"
-    custom_data = f"if(empty({own_user_data}), {shared_user_data}, {own_user_data})"
+    expression = f"if(empty({own_user_data}), {shared_user_data}, {own_user_data})"
     replacements = {
         "location": expressions.get_parameter(LOCATION),
         "keyData": expressions.get_parameter(OPERATOR_KEY),
         "computerName": expressions.get_parameter(names.get_parameter(resource)),
-        "customData": custom_data,
+        "customData": expression,
         "tenantId": "subscription().tenantId",
     }
     if resource.inputs.get("location") == "global":

@@ -5,6 +5,7 @@ import binascii
 import json
 from collections.abc import Iterator
 
+from azure_swarm import custom_data
 from azure_swarm.components import validators
 from azure_swarm.policy import rule
 
@@ -78,10 +79,11 @@ def no_secrets_in_user_data(inputs: rule.Inputs) -> Iterator[str]:
     if text is None:
         return
     try:
-        decoded = base64.b64decode(text, validate=True).decode(errors="replace")
+        content = base64.b64decode(text, validate=True)
     except binascii.Error:
         yield "Encode customData in base64."
         return
+    decoded = custom_data.decompress(content).decode(errors="replace")
     expected = validators.user_data(decoded)
     if expected is not None:
         yield f"customData must be {expected}."

@@ -15,7 +15,7 @@ from typing import Any
 
 import yaml
 
-from azure_swarm import hints
+from azure_swarm import custom_data, hints
 from azure_swarm.providers import kit
 from azure_swarm.sandbox import arm, disks
 from azure_swarm.sandbox.images import names
@@ -137,7 +137,7 @@ def read_engine(name: str, user_data: bytes) -> str:
 
     The machine's image must bring it. Raise an error if there is no such image.
     """
-    pinned = _PINNED_ENGINE.search(user_data)
+    pinned = _PINNED_ENGINE.search(custom_data.decompress(user_data))
     if pinned is None:
         return ""
     version = pinned[1].decode()

@@ -123,6 +123,8 @@ class ContainerHostArgs(TypedDict):
 
     For autoscaling, the network's `inside_ports` must include 9181.
     """
+    compress_user_data: NotRequired[bool]
+    """Whether a new VM gets its cloud-config in gzip format, for faster updates; default no."""
 
 
 class ContainerHost(pulumi.ComponentResource):
@@ -206,6 +208,7 @@ class ContainerHost(pulumi.ComponentResource):
             availability_set=availability_set.set_name if availability_set else "",
             boot_config=software.config.hash_boot_parts(),
         )
+        compress = args.get("compress_user_data", False)
         interface, virtual_machine = machine.create_machine(
             self,
             place,
@@ -220,6 +223,8 @@ class ContainerHost(pulumi.ComponentResource):
             availability_set_id=availability_set.id if availability_set else None,
             identity_id=args.get("identity_id"),
             protect=args.get("protect", False),
+            # Only cloud-init is known to accept gzip, and Flatcar uses Ignition.
+            compress_user_data=compress and not image.is_flatcar,
         )
 
         self.host_name = spec.make_host_name(place)

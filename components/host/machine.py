@@ -14,7 +14,7 @@ import pulumi
 import pulumi_azure_native.compute as compute
 import pulumi_azure_native.network as azure_network
 
-from azure_swarm import boot, ssh
+from azure_swarm import boot, custom_data, ssh
 from azure_swarm.arm import images, offers, sizes
 from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import resources
@@ -159,6 +159,7 @@ def create_machine(
     availability_set_id: pulumi.Input[str] | None = None,
     identity_id: pulumi.Input[str] | None = None,
     protect: bool = False,
+    compress_user_data: bool = False,
 ) -> tuple[azure_network.NetworkInterface, compute.VirtualMachine]:
     """Create a host's SSH identity, network interface and VM.
 
@@ -210,7 +211,9 @@ def create_machine(
     user_data: pulumi.Output[str] = host_keys.apply(
         lambda keys: encode_user_data(host_name, make_user_data(boot.HostKeys(**keys)))
     )
-    custom_data: pulumi.Output[str] = pulumi.Output.secret(user_data)
+    if compress_user_data:
+        user_data = user_data.apply(_compress)
+    secret_data: pulumi.Output[str] = pulumi.Output.secret(user_data)
     key = {
         "path": f"/home/{ssh.ADMIN_USER}/.ssh/authorized_keys",
         "key_data": place.authority.operator_public_key,
@@ -230,7 +233,7 @@ def create_machine(
         os_profile={
             "computer_name": host_name,
             "admin_username": ssh.ADMIN_USER,
-            "custom_data": custom_data,
+            "custom_data": secret_data,
             "linux_configuration": {**_LINUX, "ssh": {"public_keys": [key]}},
         },
         storage_profile=machine.make_storage_profile(),
@@ -270,6 +273,12 @@ def encode_user_data(host_name: str, text: str) -> str:
             f"Machine '{host_name}': user_data must be {expected}."
         )
     return base64.b64encode(text.encode()).decode()
+
+
+def _compress(encoded: str) -> str:
+    """Compress base64 user-data, which Pulumi logs and saves many times in each update."""
+    compressed = custom_data.compress(base64.b64decode(encoded))
+    return base64.b64encode(compressed).decode()
 
 
 def _refer_to(resource_id: pulumi.Input[str] | None) -> dict[str, Any] | None:

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from azure_swarm import arm
+from azure_swarm import arm, custom_data
 from azure_swarm.arm import catalogue
 from azure_swarm.operate.alerts import action_group
 from tests.unit.components import test_dns
@@ -393,6 +393,7 @@ def _list_leaves(value, path):
 
 
 def test_the_bodies_have_real_user_data():
-    custom_data = _make_body(catalogue.MACHINE)["properties"]["osProfile"]["customData"]
+    encoded = _make_body(catalogue.MACHINE)["properties"]["osProfile"]["customData"]
 
-    assert base64.b64decode(custom_data).startswith(b"#cloud-config\n")
+    user_data = custom_data.decompress(base64.b64decode(encoded))
+    assert user_data.startswith(b"#cloud-config\n")

@@ -4,6 +4,7 @@ Its network is restricted to a forwarded SSH port and the proxy in mirror.py.
 """
 
 import asyncio
+import gzip
 import json
 import os
 import pathlib
@@ -67,11 +68,11 @@ class Guest:
             self._port = probe.getsockname()[1]
 
     def create(self, user_data):
-        """Write the disks, and the user-data with working SSH keys."""
+        """Write the disks, and the compressed user-data with working SSH keys."""
         authority = asyncssh.generate_private_key("ssh-ed25519")
         authority.write_private_key(self.folder / "key")
         keys = host_keys.make_keys(self.name, authority)
-        document = yaml.safe_load(user_data)
+        document = yaml.safe_load(gzip.decompress(user_data))
         document["ssh_keys"] = {
             "ed25519_private": keys.private,
             "ed25519_public": keys.public,
@@ -84,7 +85,8 @@ class Guest:
         }
         seed = self.folder / "seed"
         seed.mkdir()
-        (seed / "user-data").write_text(f"#cloud-config\n{yaml.safe_dump(document)}")
+        text = f"#cloud-config\n{yaml.safe_dump(document)}"
+        (seed / "user-data").write_bytes(gzip.compress(text.encode()))
         (seed / "meta-data").write_text(json.dumps(meta_data))
         (seed / "network-config").write_text(json.dumps(_NETWORK))
 

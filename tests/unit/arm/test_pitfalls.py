@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from azure_swarm import arm
+from azure_swarm import arm, custom_data
 from azure_swarm.arm import catalogue, disk_backup, template
 from tests.unit.stacks import environments
 
@@ -137,9 +137,8 @@ def _find_ids(value):
 
 
 def _read_user_data(machine):
-    return base64.b64decode(
-        machine.inputs["osProfile"]["customData"], validate=True
-    ).decode()
+    content = base64.b64decode(machine.inputs["osProfile"]["customData"], validate=True)
+    return custom_data.decompress(content).decode()
 
 
 @_EVERY_ENVIRONMENT

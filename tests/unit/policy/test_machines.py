@@ -1,6 +1,7 @@
 """The rules about machines."""
 
 import base64
+import gzip
 
 import pytest
 
@@ -129,3 +130,10 @@ def test_a_machine_that_keeps_a_rule_passes(rule, inputs):
 )
 def test_a_machine_that_breaks_a_rule_is_reported(rule, inputs, sentence):
     assert list(rule.find(inputs)) == [sentence]
+
+
+def test_a_secret_is_found_in_compressed_user_data():
+    compressed = gzip.compress(b"docker swarm join --token SWMTKN-1-abc")
+    inputs = {"osProfile": {"customData": base64.b64encode(compressed).decode()}}
+
+    assert list(machines.no_secrets_in_user_data.find(inputs)) == [_SECRET]

@@ -1,6 +1,7 @@
 """The container that a machine of the sandbox is created from."""
 
 import base64
+import gzip
 
 import pytest
 
@@ -23,6 +24,12 @@ def make_user_data(version):
 @pytest.mark.parametrize("version", ["", "28.5.2", "29.8.1"])
 def test_a_machine_gets_the_engine_that_its_user_data_installs(version):
     assert machines.read_engine("worker-0", make_user_data(version)) == version
+
+
+def test_the_engine_is_read_from_compressed_user_data():
+    compressed = gzip.compress(make_user_data("28.5.2"))
+
+    assert machines.read_engine("worker-0", compressed) == "28.5.2"
 
 
 def test_an_engine_that_the_sandbox_cannot_build_is_refused():

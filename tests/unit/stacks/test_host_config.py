@@ -1,9 +1,11 @@
 """Which hosts get the file of `hostConfig`, and what the program refuses of it."""
 
 import base64
+import gzip
 
 import pytest
 
+from azure_swarm import custom_data
 from azure_swarm.components import inputs, options
 from tests.unit.stacks import environments
 
@@ -23,7 +25,7 @@ def test_all_hosts_but_the_jump_host_get_the_file(file):
     found = {}
     for resource in deployment.resources:
         if profile := resource.inputs.get("osProfile"):
-            user_data = base64.b64decode(profile["customData"])
+            user_data = custom_data.decompress(base64.b64decode(profile["customData"]))
             found[resource.name.rpartition("-")[0]] = b"Europe/Berlin" in user_data
     assert found == {
         "manager-0": True,
@@ -35,6 +37,26 @@ def test_all_hosts_but_the_jump_host_get_the_file(file):
     # Without this record, an edit of a file would replace the host.
     ready = [item for item in deployment.resources if item.name.endswith("-ready")]
     assert [list(item.inputs["bootConfig"]) for item in ready] == [["timezone"]] * 4
+
+
+def _read_custom_data(**settings):
+    deployment = environments.deploy_changed("dev", **settings)
+    machines = deployment.all("azure-native:compute:VirtualMachine")
+    (manager,) = [one for one in machines if one.name.startswith("manager-0")]
+    return base64.b64decode(manager.inputs["osProfile"]["customData"])
+
+
+def test_version_2_compresses_the_same_cloud_config():
+    plain = _read_custom_data(defaultsVersion=1)
+
+    compressed = _read_custom_data(defaultsVersion=2)
+
+    assert plain.startswith(b"#cloud-config\n")
+    assert gzip.decompress(compressed) == plain
+
+
+def test_the_ignition_config_of_flatcar_is_not_compressed():
+    assert _read_custom_data(defaultsVersion=2, hostImage="flatcar").startswith(b"{")
 
 
 def test_flatcar_is_refused():
