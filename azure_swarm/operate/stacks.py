@@ -151,8 +151,7 @@ class Stack:
         """Reload the Pulumi state and raise a `ToolError` if it differs from `before`."""
         if self.reload() != before:
             raise operate.ToolError(
-                f"Another run has just changed the state of stack {self.name}: "
-                "try again."
+                f"Another run has just changed the state of stack {self.name}. Try again."
             )
 
     @property
@@ -252,8 +251,8 @@ class Stack:
         key = self.outputs.get("operatorKey")
         if not access or not key:
             raise operate.ToolError(
-                "The stack has no output 'access', which says how to reach its hosts: "
-                f"'{self.hints.make('up')}' adds it."
+                "The stack has no output 'access', which says how to reach its hosts. "
+                f"Run '{self.hints.make('up')}' to add it."
             )
         return ssh.read_access({**access, "operatorPrivateKey": key})
 
@@ -276,14 +275,14 @@ class Stack:
         if nodes := self.outputs.get("nodes"):
             known = messages.count(len(nodes), "node")
             return (
-                f"The state of stack {self.name} has no swarm, but its outputs list "
-                f"{known}: {up} takes over a running swarm."
+                f"The state of stack {self.name} has no swarm, but its outputs list {known}. "
+                f"Run {up} to adopt the swarm if it is still running."
             )
         if deployed := state.count_deployed(self.export):
             rest = messages.count(deployed, "resource")
             return (
-                f"The last 'up' of stack {self.name} did not finish and left {rest}: "
-                f"{up} continues it, '{commands.make('down')}' cleans up."
+                f"The last 'up' of stack {self.name} did not finish and left {rest}. "
+                f"Run {up} to continue, or '{commands.make('down')}' to clean up."
             )
         if self.cloud.is_real:
             backend = backends.describe(self.project)

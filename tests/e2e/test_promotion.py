@@ -63,7 +63,7 @@ def test_a_change_is_built_once_and_goes_to_prod_and_back(stacks):
     assert read_version(prod) == "one"
     dev.edit("examples/versions/version", lambda _text: "two")
     dev.make("up")
-    with pytest.raises(AssertionError, match="images come from test; got FROM=dev"):
+    with pytest.raises(AssertionError, match="take its images from test; got FROM=dev"):
         prod.make("promote", "FROM=dev", "TO=prod")
 
     test.make("promote", "FROM=dev", "TO=test")

@@ -244,7 +244,7 @@ def test_our_own_commands_cause_no_drift(lab):
 @pytest.mark.long
 def test_an_incomplete_check_never_succeeds(lab, monkeypatch):
     async def find_error(*_arguments):
-        return "No host answers (timed out)"
+        return "No host responds (timed out)"
 
     def fail(*_arguments):
         raise image_registry.RegistryError("The registry is down.", 503)
@@ -274,7 +274,7 @@ def test_an_incomplete_check_never_succeeds(lab, monkeypatch):
         with edit_azure(lab) as records:
             del find(records, "NetworkSecurityGroup").inputs["securityRules"][0]
         text = explain()
-    assert "No host answers" in text
+    assert "No host responds" in text
     assert re.search(r"was changed.\n  securityRules\S+: removed\nNo host", text)
 
     for machine in lab.machines["dev"].all.values():

@@ -291,8 +291,8 @@ def test_a_source_without_the_images_is_refused(ada):
 
     assert "stack test has no image of notes_api" in ada.run(PROMOTE).last
     assert "must be one of 1, 2; got '9'" in ada.run(f"{PROMOTE} --release 9").last
-    assert "another stack than prod" in ada.run("promote --from prod -s prod").last
-    assert "images come from test" in ada.run("promote --from dev -s prod").last
+    assert "a stack other than prod" in ada.run("promote --from prod -s prod").last
+    assert "take its images from test" in ada.run("promote --from dev -s prod").last
     ada.set("prod", imagesFrom="dev")
     assert "is not deployed" in ada.run("promote --from dev -s prod").text
 

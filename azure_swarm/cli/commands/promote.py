@@ -99,13 +99,13 @@ def _require_source(stack: Stack, source: str) -> None:
     """Reject a promotion source other than the stack's usual source, to avoid skipping a stage."""
     given = stack.hints.option("FROM", source)
     if source in ("", stack.name):
-        raise operate.OptionError("FROM", f"another stack than {stack.name}", source)
+        raise operate.OptionError("FROM", f"a stack other than {stack.name}", source)
     earlier = release_state.read_record(stack.export).promotion
     usual = stack.settings[promotion.FROM] or (earlier.stack if earlier else source)
     if source != usual:
         raise operate.ToolError(
-            f"In stack {stack.name}, images come from {usual}; got {given}. To change "
-            f"the source, run: {stack.hints.configure(promotion.FROM, source)}"
+            f"Stack {stack.name} is configured to take its images from {usual}; got {given}. "
+            f"To change the source, run: {stack.hints.configure(promotion.FROM, source)}"
         )
 
 
@@ -156,8 +156,8 @@ def _list_warnings(
     if stored.holds:
         warnings.append(
             f"Stack {source.name} has rolled back {', '.join(sorted(stored.holds))}. "
-            "Commands, variables and configs come from this checkout, so revert any bad "
-            "change of those first."
+            "Commands, environment variables and configs come from this checkout, so "
+            "revert any bad change to them first."
         )
     return warnings
 
@@ -180,8 +180,8 @@ def _make_plan(
             images[name] = hold.target.image
             times.pop(name, None)
             remarks.append(
-                f"Service {name} is rolled back, and keeps its image unless the preview "
-                "says that the rollback ends."
+                f"Service {name} is rolled back, and keeps its current image unless "
+                "the preview shows that this promotion ends the rollback."
             )
     return image_plans.Plan(image_plans.list_digests(images), times, "\n".join(remarks))
 

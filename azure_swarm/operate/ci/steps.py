@@ -20,7 +20,8 @@ def comment(preview: str) -> None:
     server = _get_variable("GITHUB_SERVER_URL")
     log = f"{server}/{repository}/actions/runs/{_get_variable('GITHUB_RUN_ID')}"
     heading = (
-        f"Preview of test: {_get_variable('OUTCOME')}. The [log]({log}) has all of it."
+        f"Preview of test: {_get_variable('OUTCOME')}. "
+        f"The [log]({log}) has the full output."
     )
     # Indented text is not rendered. The summary comes last, so keep the end.
     indented = "".join(f"    {line}\n" for line in preview.splitlines())

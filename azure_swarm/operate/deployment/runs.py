@@ -37,7 +37,7 @@ def select_stack(stack: Stack) -> int:
     if code == 0 and not stack.cloud.is_real:
         locks = pulumi_cli.find_lock_folder(os.environ, stack.project.name, stack.name)
         if pulumi_cli.remove_stale_locks(locks):
-            terminal.log("Removed the lock of a run that was killed.")
+            terminal.log("Removed the state lock that a killed command left behind.")
     return code
 
 

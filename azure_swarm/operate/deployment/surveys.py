@@ -4,7 +4,7 @@ import dataclasses
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, Service, Task, automation, judgement
+from azure_swarm.engine_api import ApiObject, Service, Task, automation, rollout_status
 from azure_swarm.operate.deployment import swarm_list
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
@@ -48,7 +48,7 @@ class Survey:
         completed = [
             name
             for name in self.list_idle()
-            if judgement.runs_once(self.services[name], self.tasks[name])
+            if rollout_status.runs_once(self.services[name], self.tasks[name])
         ]
         return sorted({*self.listed.get("once", ()), *completed})
 

@@ -16,7 +16,7 @@ from typing import Any
 
 from azure_swarm import operate, ssh
 from azure_swarm.arm import catalogue
-from azure_swarm.engine_api import Service, disk, judgement
+from azure_swarm.engine_api import Service, disk, rollout_status
 from azure_swarm.engine_api.names import BRANCH_LABEL, RUN_LABEL
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.health import (
@@ -368,7 +368,7 @@ async def _request(
             return await engine.request("GET", path, query=query)
     except TimeoutError as error:
         raise HostUnreachable(
-            f"The engine of host '{name}' did not answer within {seconds:g} s."
+            f"The engine of host '{name}' did not respond within {seconds:g} s."
         ) from error
 
 
@@ -412,7 +412,7 @@ async def _query_swarm(
 
     if managers:
         with contextlib.suppress(waiting.DeadlineReached):
-            what = "a manager that answers"
+            what = "a manager that responds"
             swarm = await waiting.wait_for(what, probe, seconds=_ELECTION_SECONDS)
             return await _add_anonymous_volumes(hosts, swarm, inspected), ""
 
@@ -425,8 +425,8 @@ async def _add_anonymous_volumes(
     hosts: Hosts, swarm: Swarm, inspected: Sequence[Host]
 ) -> Swarm:
     """Ask the hosts of the running tasks for the volumes that no service spec shows."""
-    running = judgement.list_in(
-        judgement.list_alive(swarm.tasks, swarm.nodes), "running"
+    running = rollout_status.list_in(
+        rollout_status.list_alive(swarm.tasks, swarm.nodes), "running"
     )
     unchecked = {swarm.name_node(task["NodeID"]) for task in running}
     unreachable = {host.name for host in inspected if host.error}
@@ -483,7 +483,9 @@ async def collect_reports(
             output = await hosts.run(host.name, command, seconds=_REPORT_SECONDS)
             fields = json.loads(output)
         except (kit.ResourceError, ValueError) as error:
-            reason = host.error or f"Host '{host.name}' gives no report: {error}"
+            reason = (
+                host.error or f"Host '{host.name}' did not return a report: {error}"
+            )
             return dataclasses.replace(host, error=reason)
 
         expiries = {}
@@ -664,7 +666,7 @@ async def find_connection_error(
         error = await probe_ssh(access.jump_host, port)
         if not error:
             return ""
-        return f"The jump host at {access.jump_host}:{port} does not answer ({error})"
+        return f"The jump host at {access.jump_host}:{port} does not respond ({error})"
 
     async def find_error(name: str) -> str:
         try:
@@ -675,5 +677,5 @@ async def find_connection_error(
 
     errors = await asyncio.gather(*map(find_error, names))
     if errors and all(errors):
-        return f"No host answers ({errors[0]})"
+        return f"No host responds ({errors[0]})"
     return ""

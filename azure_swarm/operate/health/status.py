@@ -14,7 +14,7 @@ from azure_swarm.engine_api import (
     Task,
     automation,
     homes,
-    judgement,
+    rollout_status,
 )
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import (
@@ -165,7 +165,8 @@ def make_text(status: Status, observation: Observation) -> str:
             )
         if error:
             parts.append(
-                f"No manager answers, so these are the outputs of the last up. {error}."
+                "No manager responds, so these are the outputs of the last deployment. "
+                f"{error}."
             )
         parts += [_tabulate(nodes), _tabulate(services)]
 
@@ -324,15 +325,17 @@ def _list_services(swarm: Swarm) -> list[dict[str, str]]:
         image, _, digest = Service(spec).image.partition("@")
         running = len(swarm.list_running(spec["Name"]))
         desired = (service.get("ServiceStatus") or {}).get("DesiredTasks", 0)
-        update = judgement.get_update_state(service)
+        update = rollout_status.get_update_state(service)
         mode = Service(spec).mode.replace("Job", " job").lower()
 
         if automation.find_schedule(spec):
             mode = "scheduled job"
             tasks = swarm.list_tasks(spec["Name"])
-            desired = len(judgement.list_alive(tasks, swarm.nodes))
-        elif swarm.judge(service).verdict is judgement.Verdict.DONE:
-            complete = judgement.list_in(swarm.list_tasks(spec["Name"]), "complete")
+            desired = len(rollout_status.list_alive(tasks, swarm.nodes))
+        elif swarm.judge(service).verdict is rollout_status.Verdict.DONE:
+            complete = rollout_status.list_in(
+                swarm.list_tasks(spec["Name"]), "complete"
+            )
             if not running and Service(spec).may_end and complete:
                 desired = 0
                 update = "done"
@@ -398,7 +401,7 @@ def _list_tasks(swarm: Swarm) -> list[dict[str, str]]:
             continue
         service = names.get(task["ServiceID"], "")
         # Skip the tasks that swarm retains from a scheduled job's earlier runs.
-        if service in scheduled and not judgement.list_alive([task], swarm.nodes):
+        if service in scheduled and not rollout_status.list_alive([task], swarm.nodes):
             continue
         slot = task.get("Slot")
         node_id = task.get("NodeID")

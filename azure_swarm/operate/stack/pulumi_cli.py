@@ -126,8 +126,8 @@ class Cli:
                 fcntl.flock(log, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError as error:
                 raise operate.ToolError(
-                    f"Another run is changing stack {self.stack}: "
-                    "wait for it or end it."
+                    f"Another run is changing stack {self.stack}. "
+                    "Wait for it to finish, or stop it."
                 ) from error
             os.fchmod(log.fileno(), 0o600)
             log.truncate(0)
@@ -503,8 +503,8 @@ def remove_stale_locks(
         # (Z) until its parent reaps it.
         if name.startswith("pulumi") and not status.startswith(("Z", "X")):
             raise operate.ToolError(
-                f"Another pulumi (process {process}) is working on stack "
-                f"{lock.parent.name}: wait for it or end it."
+                f"Another pulumi (process {process}) is working on stack {lock.parent.name}. "
+                "Wait for it to finish, or stop it."
             )
         stale.append(lock)
 

@@ -58,7 +58,7 @@ PROVIDER = {
         "caPublicKey": "c",
     },
 }
-BLOCKED = "The jump host at 20.1.2.3:22 does not answer (no answer within 15 s)"
+BLOCKED = "The jump host at 20.1.2.3:22 does not respond (no answer within 15 s)"
 NO_BUILDS = "--exclude=**:RemoteImage::*-build"
 UNFINISHED = "The last 'up' of stack dev did not finish"
 HOST_URN = (
@@ -339,7 +339,7 @@ def test_a_refresh_continues_if_it_is_forced_or_the_hosts_are_reachable(
     ids=["url", "status", "audit", "reboot"],
 )
 def test_an_unfinished_up_is_explained(show):
-    with pytest.raises(operate.ToolError, match=f"{UNFINISHED} and left 1 resource:"):
+    with pytest.raises(operate.ToolError, match=rf"{UNFINISHED} and left 1 resource\."):
         show(make_pulumi(make_export(MACHINE), outputs={}))
 
 
@@ -354,7 +354,7 @@ def test_status_fails_without_a_manager(machines, capsys):
     machines.kill("manager-0")
 
     assert status.run(open_stack(make_deployed(), connect=connect_to(machines))) == 1
-    assert "No manager answers" in capsys.readouterr().out
+    assert "No manager responds" in capsys.readouterr().out
 
 
 def test_a_watched_status_is_refreshed_until_it_is_interrupted(
@@ -439,7 +439,7 @@ def test_a_state_that_lost_the_swarm_is_a_finding_and_explained(machines, capsys
         "1. Pulumi's state does not contain manager-0, but the stack's outputs do."
     )
     with pytest.raises(
-        operate.ToolError, match="has no swarm, but its outputs list 1 node:"
+        operate.ToolError, match=r"has no swarm, but its outputs list 1 node\."
     ):
         ssh.run(open_stack(pulumi), "manager-0", "uptime")
 
@@ -457,7 +457,7 @@ def test_a_state_that_somebody_else_changes_is_not_overwritten():
 
     with pytest.raises(
         operate.ToolError,
-        match="Another run has just changed the state of stack dev: try again",
+        match=r"Another run has just changed the state of stack dev\. Try again",
     ):
         up.run(open_stack(pulumi))
     assert pulumi.commands == ["stack select --create"]

@@ -276,11 +276,11 @@ class _Broken(memory_swarm.Machines):
     [
         (
             _Broken("x", "{}"),
-            "Host 'manager-0' gives no report: could not convert string to float: 'x'",
+            "Host 'manager-0' did not return a report: could not convert string to float: 'x'",
         ),
         (
             _Broken("1.0", HostUnreachable("Gone.")),
-            "Host 'manager-0' gives no report: Gone.",
+            "Host 'manager-0' did not return a report: Gone.",
         ),
     ],
 )
@@ -447,7 +447,7 @@ def test_a_refused_connection_has_the_systems_reason():
         (["manager-0"], ""),
         (
             ["manager-0", "worker-0"],
-            "No host answers (Host 'manager-0' cannot be reached over SSH: no answer)",
+            "No host responds (Host 'manager-0' cannot be reached over SSH: no answer)",
         ),
     ],
 )
@@ -470,7 +470,7 @@ def test_without_a_jump_host_any_host_may_answer(killed, error):
     ("answer", "error"),
     [
         ("", ""),
-        ("no answer", "The jump host at 127.0.0.2:22 does not answer (no answer)"),
+        ("no answer", "The jump host at 127.0.0.2:22 does not respond (no answer)"),
     ],
 )
 def test_a_jump_host_is_probed_alone(answer, error, monkeypatch):
@@ -495,7 +495,7 @@ def test_a_jump_host_is_probed_alone(answer, error, monkeypatch):
 def test_without_outputs_there_is_no_observation(machines):
     with pytest.raises(
         operate.ToolError,
-        match="The last 'up' of stack dev did not finish and left 1 resource: ",
+        match=r"The last 'up' of stack dev did not finish and left 1 resource\. ",
     ):
         inspection.observe(
             open_stack(

@@ -216,8 +216,9 @@ def test_without_a_manager_the_text_shows_the_outputs_and_the_reason():
     )
 
     assert text.startswith(
-        "No manager answers, so these are the outputs of the last up. manager-0-bb: "
-        "no leader.\n\nNODE          ROLE"
+        "No manager responds, so these are the outputs of the last deployment. "
+        "manager-0-bb: no leader.\n"
+        "\nNODE          ROLE"
     )
     assert "no answer: timed out" in text
 

@@ -132,7 +132,8 @@ def test_a_second_run_is_refused_while_the_first_writes_its_event_log(pulumi):
             pulumi_cli.Cli("dev").run_with_report("up")
 
     assert (
-        str(caught.value) == "Another run is changing stack dev: wait for it or end it."
+        str(caught.value)
+        == "Another run is changing stack dev. Wait for it to finish, or stop it."
     )
     assert log.read_text() == "what the first has done\n"
 
@@ -277,7 +278,8 @@ def test_a_running_pulumi_keeps_its_lock_and_is_named(locks, tmp_path):
         pulumi_cli.remove_stale_locks(locks, processes)
 
     assert str(caught.value) == (
-        "Another pulumi (process 4711) is working on stack dev: wait for it or end it."
+        "Another pulumi (process 4711) is working on stack dev. "
+        "Wait for it to finish, or stop it."
     )
     assert (locks / "one.json").exists()
 

@@ -120,8 +120,8 @@ def test_an_unfinished_up_is_explained_by_its_resources():
     export = make_export(*map(make_resource, (*virtual, "a:b:C", "d:e:F")))
 
     assert open_state(export).explain_absence() == (
-        "The last 'up' of stack dev did not finish and left 2 resources: "
-        f"{UP} continues it, 'make down' cleans up."
+        "The last 'up' of stack dev did not finish and left 2 resources. "
+        f"Run {UP} to continue, or 'make down' to clean up."
     )
 
 
@@ -148,7 +148,7 @@ def test_pending_creates_count_as_resources():
 
     stack = open_state({"deployment": {"pending_operations": operations}})
 
-    assert "left 1 resource:" in stack.explain_absence()
+    assert "left 1 resource." in stack.explain_absence()
 
 
 def test_a_state_that_lost_the_swarm_is_explained_by_the_outputs():
@@ -157,8 +157,8 @@ def test_a_state_that_lost_the_swarm_is_explained_by_the_outputs():
     stack = open_state(make_export(make_resource("a:b:C")), outputs)
 
     assert stack.explain_absence() == (
-        "The state of stack dev has no swarm, but its outputs list 1 node: "
-        f"{UP} takes over a running swarm."
+        "The state of stack dev has no swarm, but its outputs list 1 node. "
+        f"Run {UP} to adopt the swarm if it is still running."
     )
 
 
@@ -234,7 +234,8 @@ def test_outputs_without_connection_settings_are_refused(outputs):
         _ = open_state(None, outputs).access
 
     assert str(caught.value) == (
-        "The stack has no output 'access', which says how to reach its hosts: 'make up' adds it."
+        "The stack has no output 'access', which says how to reach its hosts. "
+        "Run 'make up' to add it."
     )
 
 
