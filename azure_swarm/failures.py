@@ -17,7 +17,7 @@ _EXPLAINED = 32
 
 The language host then adds no message of its own.
 """
-_KEPT = (
+KEPT = (
     "Nothing is deleted until every resource succeeds. "
     "Fix the errors above, and run the update again."
 )
@@ -129,7 +129,7 @@ def prevent_deletes() -> None:
             # Pulumi keeps the outputs that a failed update does not set. They describe
             # the last one that succeeded.
             root.outputs.clear()
-            explain(_KEPT)
+            explain(KEPT)
 
     pulumi.run(fail_with_them)
 
@@ -156,7 +156,7 @@ def prevent_later_deletes(parent: pulumi.Resource | None) -> None:
         # provider of components, a parent has no URN until all is.
         await owner.urn.future()
         if await _has_failure(declared):
-            explain(_KEPT)
+            explain(KEPT)
 
     # Pulumi waits for every output.
     vars(owner)[PREVENTED] = pulumi.Output.from_input(fail_with_them())

@@ -5,6 +5,7 @@ import datetime
 import os
 import pathlib
 import subprocess
+from collections.abc import Sequence
 
 
 @dataclasses.dataclass(frozen=True)
@@ -34,6 +35,25 @@ def read_checkout(folder: pathlib.Path) -> Origin:
         dirty=bool(_ask_git(folder, "--no-optional-locks", "status", "--porcelain")),
         person=person or os.environ.get("USER", ""),
     )
+
+
+def read_application(paths: Sequence[pathlib.Path]) -> Origin:
+    """Return the commit of an application, given its folder and then its other source paths.
+
+    Only uncommitted changes in these paths make it dirty. They may be in several repositories.
+    """
+    folder, *others = paths
+    outside = {path for path in others if not path.is_relative_to(folder)}
+    return Origin(
+        commit=_ask_git(folder, "rev-parse", "HEAD"),
+        dirty=any(map(_has_changes, [folder, *outside])),
+    )
+
+
+def _has_changes(path: pathlib.Path) -> bool:
+    folder = path if path.is_dir() else path.parent
+    options = ["--no-optional-locks", "--literal-pathspecs"]
+    return bool(_ask_git(folder, *options, "status", "--porcelain", "--", str(path)))
 
 
 def is_commit_missing(folder: pathlib.Path, commit: str) -> bool:

@@ -3,10 +3,12 @@
 import dataclasses
 from collections.abc import Mapping, Sequence
 
-from azure_swarm.releases import origins, versions
+from azure_swarm.releases import baselines, origins, versions
 
 Services = Mapping[str, versions.Version]
 """Versions by service, such as `shop_web`."""
+Origins = Mapping[str, origins.Origin]
+"""The commit of each application in its own repository. Older records do not have it."""
 
 BUILT_IN = ("monitoring", "sites")
 """These applications belong to the version of azure-swarm, and are in no release."""
@@ -22,6 +24,21 @@ class Release:
     services: Services
     previous: Mapping[str, int] = dataclasses.field(default_factory=dict)
     """For each application that it changed, the release that ran before; 0 for none."""
+    applications: Origins = dataclasses.field(default_factory=dict)
+
+    @property
+    def title(self) -> str:
+        """The project's short commit, followed by the applications that have another commit."""
+        others = [
+            f"{name} at {origin.title}"
+            for name, origin in self.applications.items()
+            if origin.commit and origin.commit != self.origin.commit
+        ]
+        return self.origin.title + (f" ({', '.join(others)})" if others else "")
+
+    def get_origin(self, application: str) -> origins.Origin:
+        """Return an application's commit, or the project's commit if it was not recorded."""
+        return self.applications.get(application, self.origin)
 
     @property
     def images(self) -> dict[str, str]:
@@ -82,6 +99,7 @@ class Promotion:
     """Whether every service was deployed successfully."""
     is_detached: bool = False
     """Whether the other stack has another passphrase, so that updates cannot read it."""
+    applications: Origins = dataclasses.field(default_factory=dict)
 
 
 @dataclasses.dataclass
@@ -106,6 +124,11 @@ class Record:
     """The platform that the images in `services` were built for."""
     declared: list[str] = dataclasses.field(default_factory=list)
     """The services that the program records itself. The commands record all others."""
+    checkouts: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    """For each application, the project's commit and its own commit when it was last deployed."""
+    baseline: baselines.Baseline | None = None
+    released_alone: str = ""
+    """The application, if `up APPLICATION` made the newest release and no update failed since."""
 
     @property
     def newest(self) -> int:
@@ -119,6 +142,11 @@ class Record:
     def get_current(self, application: str) -> int:
         """Return the number of the release that an application should run."""
         return self.rolled_back.get(application, self.newest)
+
+    def find_origin(self, application: str) -> origins.Origin | None:
+        """Return the commit of an application in the release that it should run."""
+        release = self.find(self.get_current(application))
+        return release.applications.get(application) if release else None
 
     def find_last_change(self, application: str) -> Release | None:
         """Return the newest release that changed an application."""
@@ -158,29 +186,53 @@ class Record:
                 return version.source
         return ""
 
-    def add(self, origin: origins.Origin, services: Services) -> None:
-        """Note the deployed services, and add a release if any of them has changed."""
+    def add(
+        self,
+        origin: origins.Origin,
+        services: Services,
+        applications: Origins | None = None,
+        only: str = "",
+    ) -> None:
+        """Record the deployed services, and add a release if any of them has changed.
+
+        If `only` names an application, the failures of the others stay on record.
+        """
         changed = {
             get_application(one) for one in list_changed(self.services, services)
         }
         self.services = dict(services)
-        self.unreleased = {}
-        self.failed = []
         self.holds = {name: self.holds[name] for name in services if name in self.holds}
-        # A rollback to the newest release has only undone a failed update.
-        self.rolled_back = {
-            application: number
-            for application, number in self.rolled_back.items()
-            if number != self.newest
-        }
+        known = map(get_application, [*self.failed, *self.unreleased])
+        for application in [only] if only else {*known, *self.rolled_back}:
+            self._forget_failure(application)
         if not changed:
             return
 
         previous = {name: self.get_current(name) for name in sorted(changed)}
-        release = Release(self.newest + 1, origin, dict(services), previous)
+        release = Release(
+            self.newest + 1,
+            origin,
+            dict(services),
+            previous,
+            applications or {},
+        )
+        self.released_alone = only
         self.releases = [*self.releases, release][-_KEPT:]
         for application in changed:
             self.rolled_back.pop(application, None)
+
+    def _forget_failure(self, application: str) -> None:
+        """Forget an application's failed update, and a rollback that has only undone it."""
+        failed = [name for name in self.failed if get_application(name) == application]
+        # Other applications may have been released since the failure.
+        last_change = self.find_last_change(application) if failed else None
+        last_good = last_change.number if last_change else self.newest
+        if self.get_current(application) >= last_good:
+            self.rolled_back.pop(application, None)
+
+        self.failed = [name for name in self.failed if name not in failed]
+        for name in select(self.unreleased, application):
+            del self.unreleased[name]
 
     def roll_back(
         self,

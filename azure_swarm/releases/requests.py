@@ -10,7 +10,7 @@ import os
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from azure_swarm.releases import record
+from azure_swarm.releases import record, storage
 
 _VARIABLE = "AZURE_SWARM_REQUEST"
 
@@ -33,6 +33,15 @@ class Request:
     application: str = ""
     """The only application to deploy; empty to deploy the whole stack."""
 
+    def covers(self, swarm: str) -> bool:
+        """True unless the request is for another cluster than this `SwarmCluster`."""
+        return not self.cluster or swarm in (self.cluster, f"{self.cluster}-swarm")
+
+    def skips(self, swarm: str, application: str) -> bool:
+        """True if this deployment leaves an application of a `SwarmCluster` as it runs."""
+        is_chosen = application == self.application and self.covers(swarm)
+        return bool(self.application) and not is_chosen
+
     @contextlib.contextmanager
     def publish(self) -> Iterator[None]:
         """Pass the request to the processes that start within the block."""
@@ -47,5 +56,5 @@ def read() -> Request:
     """Return the request of the command that has started this process."""
     fields = json.loads(os.environ.get(_VARIABLE) or "{}")
     if fields.get("promotion"):
-        fields["promotion"] = record.Promotion(**fields["promotion"])
+        fields["promotion"] = storage.make_promotion(fields["promotion"])
     return Request(**fields)

@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
 import azure_swarm
-from azure_swarm.releases import origins, record, versions
+from azure_swarm.releases import baselines, origins, record, versions
 
 TYPE = "azure-swarm:components:ReleaseRecord"
 FORMAT = 4
@@ -54,6 +54,7 @@ def encode(source: record.Record, make_secret: Callable[[str], Any]) -> dict[str
         "format": FORMAT,
         "writtenBy": azure_swarm.__version__,
         "declared": list(source.declared),
+        "separable": sorted(source.baseline.requirements) if source.baseline else [],
         "data": make_secret(json.dumps(data, sort_keys=True, separators=(",", ":"))),
     }
 
@@ -90,6 +91,7 @@ def decode(outputs: Mapping[str, Any]) -> record.Record:
     data["unreleased"] = {name: known[key] for name, key in data["unreleased"].items()}
     for release in data["releases"]:
         release["origin"] = make(origins.Origin, release["origin"])
+        release["applications"] = _make_origins(release)
     for name, hold in data["holds"].items():
         rejected = [known[key] for key in hold["rejected"]]
         data["holds"][name] = record.Hold(
@@ -97,8 +99,20 @@ def decode(outputs: Mapping[str, Any]) -> record.Record:
         )
     data["releases"] = [make(record.Release, release) for release in data["releases"]]
     if data["promotion"]:
-        data["promotion"] = make(record.Promotion, data["promotion"])
+        data["promotion"] = make_promotion(data["promotion"])
+    if data.get("baseline"):
+        data["baseline"] = make(baselines.Baseline, data["baseline"])
     return make(record.Record, data)
+
+
+def make_promotion(fields: Mapping[str, Any]) -> record.Promotion:
+    """Return a promotion from its stored fields."""
+    return make(record.Promotion, {**fields, "applications": _make_origins(fields)})
+
+
+def _make_origins(holder: Mapping[str, Any]) -> record.Origins:
+    stored = holder.get("applications", {})
+    return {name: make(origins.Origin, fields) for name, fields in stored.items()}
 
 
 def make(kind: type[_T], fields: Mapping[str, Any]) -> _T:

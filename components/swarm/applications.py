@@ -27,8 +27,9 @@ from azure_swarm.components.swarm import (
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import env_sources, stand_ins
 from azure_swarm.engine_api import Service, databases, mounts
+from azure_swarm.releases import requests
 
-_READY_LABEL = "azure-swarm.ready"
+READY_LABEL = "azure-swarm.ready"
 _LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
 
 
@@ -58,8 +59,8 @@ class Applications:
         for model in self.models.values():
             for port in model.published:
                 labels = Service(model.services[port.service]).labels
-                if _READY_LABEL in labels:
-                    paths[port.published] = labels[_READY_LABEL]
+                if READY_LABEL in labels:
+                    paths[port.published] = labels[READY_LABEL]
         return paths
 
     def collect_mounts(self) -> dict[str, Any]:
@@ -163,6 +164,9 @@ def read(
         if env_values.is_deploying_to_azure():
             for warning in untracked_files.check(projects, rules):
                 pulumi.warn(warning)
+        if requests.read().application:
+            # The applications that were not read may use the other secrets and variables.
+            return applications
         _warn_of_unused(secrets or {}, projects)
         # An encrypted env file may use any variable.
         if not stored.is_encrypted:
@@ -189,9 +193,9 @@ def _convert(
     routes = None
     files = {}
     if site_options and site_options.sites:
-        routes = built_in.make_routes(projects, site_options)
+        routes = _make_routes(projects, site_options)
         files[sites.APPLICATION] = built_in.read(routes, site_options)
-    else:
+    elif not requests.read().application:
         sites.warn_of_missing_proxy(projects)
 
     has_cronjob = schedules.has_cronjob(projects)
@@ -211,6 +215,20 @@ def _convert(
     ports = list_published_ports(models)
     missing_disk = "" if volume_disk.find_host(plan) else _LABEL_ONE_HOST
     return Applications(files, models, plan, on_disk, ports, routes, missing_disk)
+
+
+def _make_routes(
+    projects: list[compose.Project], site_options: built_in.SiteOptions
+) -> sites.Routes:
+    try:
+        return built_in.make_routes(projects, site_options)
+    except inputs.ComponentError as error:
+        if not requests.read().application:
+            raise
+        raise inputs.ComponentError(
+            f"{error} Only this application's labels were read. If they refer to another "
+            f"application, deploy all of them with '{env_values.make_hints().make('up')}'."
+        ) from error
 
 
 def _warn_of_unused(

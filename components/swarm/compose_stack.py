@@ -20,6 +20,7 @@ from azure_swarm.components.swarm import (
     missing_files,
     notices,
     release_record,
+    running_applications,
     schedules,
     secret_values,
     service_images,
@@ -290,23 +291,31 @@ def order_stacks(models: Mapping[str, compose.StackSpec]) -> dict[str, list[str]
     An application depends on the applications that create its `external` networks, configs
     and secrets. Raise a `ComponentError` if there is a cycle.
     """
-    declared: dict[str, set[str]] = {}
-    for name, model in models.items():
-        declared[name] = {f"net:{spec['Name']}" for spec in model.networks.values()}
-        declared[name] |= {f"config:{spec['Name']}" for spec in model.configs.values()}
-        declared[name] |= {f"secret:{spec['Name']}" for spec in model.secrets.values()}
-
+    declared = {name: index_objects(model).keys() for name, model in models.items()}
     uses = {}
     for name, model in models.items():
-        references: set[str] = set()
-        for spec in model.services.values():
-            references.update(engine_names.list_references(spec))
-        external = references - declared[name]
+        external = list_external(model)
         uses[name] = [other for other in models if declared[other] & external]
 
     objects = "networks, configs and secrets"
     rule = f"Applications must not use each other's {objects} in a cycle"
     return _sort_by_needs(uses, rule)
+
+
+def index_objects(model: compose.StackSpec) -> dict[str, ApiObject]:
+    """Return an application's networks, configs and secrets by reference, such as `net:a_b`."""
+    sections = {"net": model.networks, "config": model.configs, "secret": model.secrets}
+    return {
+        f"{prefix}:{spec['Name']}": spec
+        for prefix, specs in sections.items()
+        for spec in specs.values()
+    }
+
+
+def list_external(model: compose.StackSpec) -> set[str]:
+    """List the references to objects that an application uses, but does not create."""
+    references = map(engine_names.list_references, model.services.values())
+    return set().union(*references) - index_objects(model).keys()
 
 
 def _sort_by_needs(needs: Mapping[str, list[str]], rule: str) -> dict[str, list[str]]:
@@ -323,7 +332,8 @@ class ComposeStack(pulumi.ComponentResource):
     """Deploys an application like `docker stack deploy`, with one Pulumi resource per object.
 
     Each object therefore has its own diff. The result depends on the previous state: a
-    rolled-back service stays rolled back until its source changes.
+    rolled-back service stays rolled back until its source changes. During `up` of another
+    application, it declares no objects, and `services` is empty.
     """
 
     services: dict[str, sdk.Service]
@@ -372,6 +382,12 @@ class ComposeStack(pulumi.ComponentResource):
         self._name = name
         self._args = args
         self._cluster = args["cluster"]
+        update = self._cluster.update
+        if update.request.skips(self._cluster.pulumi_resource_name, model.name):
+            self._describe_running()
+            return
+
+        update.add_application(model)
         if model.reading:
             pulumi.info(model.reading, self)
         notices.report(model, self)
@@ -385,6 +401,8 @@ class ComposeStack(pulumi.ComponentResource):
         for stack in args.get("external_from", ()):
             self.ids |= stack.ids
             self.object_names |= stack.object_names
+        if update.request.application:
+            self._use_running_objects()
 
         on_managers = self._cluster.make_options(self, self._cluster.managers)
         for key, spec in model.networks.items():
@@ -452,6 +470,35 @@ class ComposeStack(pulumi.ComponentResource):
             }
         )
 
+    def _describe_running(self) -> None:
+        """Set the attributes from the previous state, and leave the component's outputs alone."""
+        self.services = {}
+        self.ids = {}
+        self.object_names = {}
+        self.images = {}
+        self.built_images = {}
+        self.ports = []
+        for key, service in running_applications.index_services(self._name).items():
+            self.images[key] = pulumi.Output.from_input(service.image)
+            for protocol, number in service.published:
+                if protocol == "tcp":
+                    self.ports.append((service.name, int(number)))
+
+    def _use_running_objects(self) -> None:
+        """Keep the external objects that the services use, since their owners are skipped."""
+        external = list_external(self._args["model"])
+        update = self._cluster.update
+        used = running_applications.list_used_objects(self._name)
+        for reference, object_id, state in used:
+            if reference not in external:
+                continue
+            self.ids[reference] = pulumi.Output.from_input(object_id)
+            if name := state.get("objectName"):
+                self.object_names[reference] = pulumi.Output.from_input(name)
+            if reference.startswith("config:"):
+                update.config_inputs[reference] = state
+                update.external_configs[object_id] = state
+
     def _make_name(self, key: str) -> str:
         """Return the resource name `<application>_<key>`, following Docker's stack naming.
 
@@ -493,6 +540,10 @@ class ComposeStack(pulumi.ComponentResource):
             update.config_inputs,
             secret_texts.is_secret,
         )
+        if update.external_configs:
+            # The state does not show which of those configs contain secret values.
+            for version in update.record.list_working(written["Name"]):
+                secret_parts |= version.hashes.keys() - version.values.keys()
         wanted = self._images.declare(service)
         held, hold = self._apply_hold(written, wanted.source, secret_parts)
         if held is not written:

@@ -1,16 +1,17 @@
 """Reads the release record at the start of an update, and writes it at the end."""
 
+import asyncio
 import dataclasses
 import pathlib
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from typing import Any
 
 import pulumi
 
-from azure_swarm import failures, plugins
+from azure_swarm import compose, failures, plugins
 from azure_swarm.components import inputs, last_update
 from azure_swarm.providers.swarm import sdk
-from azure_swarm.releases import origins, record, requests, storage, versions
+from azure_swarm.releases import baselines, origins, record, requests, storage, versions
 
 # In `Update`, a field hides the name of the module.
 _Promotion = record.Promotion
@@ -41,6 +42,18 @@ class Update:
     configs: list[sdk.Config] = dataclasses.field(default_factory=list)
     config_inputs: dict[str, Any] = dataclasses.field(default_factory=dict)
     """The configs as the compose files have them, by reference such as `config:shop_a`."""
+    external_configs: dict[str, Any] = dataclasses.field(default_factory=dict)
+    """The configs of skipped applications that `up APPLICATION` uses, by ID."""
+    sources: dict[str, list[pathlib.Path]] = dataclasses.field(default_factory=dict)
+    """The folder, compose files and build contexts of each deployed application."""
+    baseline: baselines.Baseline | None = None
+    """The baseline that a full update of a `Cluster` records if `resources` succeed."""
+    resources: Sequence[pulumi.Resource] = ()
+    written: pulumi.Output[None] | None = None
+    """Resolves when Pulumi has received the new record; None in a preview."""
+    checked_commits: set[str] = dataclasses.field(default_factory=set)
+    is_outdated: bool = False
+    """Whether the user was warned that the project's checkout is missing a deployed commit."""
 
     @property
     def keeps_images(self) -> bool:
@@ -50,38 +63,82 @@ class Update:
             return True
         return self.request.keep_images
 
+    def add_application(self, model: compose.StackSpec) -> None:
+        """Record an application's source paths, and warn if its checkout is outdated."""
+        if model.name in record.BUILT_IN or not model.files:
+            return
+        contexts = [pathlib.Path(build.context) for build in model.builds.values()]
+        paths = [model.files[0].parent, *model.files, *contexts]
+        self.sources[model.name] = [path.resolve() for path in paths]
 
-def begin_update(swarm: str) -> Update:
-    """Read the record that the previous update has left. Raise a `ComponentError`."""
+        project_commit, own_commit = self.record.checkouts.get(model.name, ["", ""])
+        self.check_project(project_commit)
+        if own_commit != project_commit and origins.is_commit_missing(
+            paths[0], own_commit
+        ):
+            _warn_of_missing(f"The checkout of application '{model.name}'", own_commit)
+
+    async def stop_after_failure(
+        self, resources: Sequence[pulumi.Resource]
+    ) -> Sequence[pulumi.Resource]:
+        """Return resources once they have succeeded, or record the failure and end the program.
+
+        With `--target`, Pulumi crashes if it must keep an undeclared resource whose dependency
+        has failed.
+        """
+        has_failed = len(await failures.list_succeeded(resources)) < len(resources)
+        for service in self.services.values():
+            # In a preview, a service's name is unknown only if the provider has refused it.
+            has_failed |= await _read_output(service.resource, "name") is None
+        if has_failed:
+            if self.written is not None:
+                await self.written.future()
+            failures.explain(failures.KEPT)
+        return resources
+
+    def check_project(self, commit: str) -> None:
+        """Warn, at most once, if the project's checkout is missing a deployed commit."""
+        if self.is_outdated or commit in self.checked_commits:
+            return
+        self.checked_commits.add(commit)
+        self.is_outdated = origins.is_commit_missing(pathlib.Path.cwd(), commit)
+        if self.is_outdated:
+            _warn_of_missing("This checkout", commit)
+
+
+def read_record(swarm: str) -> record.Record:
+    """Return the record that the previous update has left, or raise a `ComponentError`."""
     try:
-        stored = storage.decode(
-            last_update.find(storage.TYPE, storage.make_name(swarm))
-        )
+        return storage.decode(last_update.find(storage.TYPE, storage.make_name(swarm)))
     except storage.FormatError as error:
         raise inputs.ComponentError(str(error)) from error
 
+
+def begin_update(swarm: str) -> Update:
+    """Combine the previous record with the command's request, or raise a `ComponentError`."""
+    stored = read_record(swarm)
     request = requests.read()
-    if request.cluster and swarm not in (request.cluster, f"{request.cluster}-swarm"):
+    if not request.covers(swarm):
         request = dataclasses.replace(request, promotion=None)
     ended = stored.promotion if request.build else None
     if request.promotion or request.build:
         stored.promotion = request.promotion
-    _warn_of_old_checkout(stored)
-    return Update(stored, request, ended)
+
+    update = Update(stored, request, ended)
+    if not request.application:
+        applications = map(record.get_application, stored.services)
+        release = stored.find(max(map(stored.get_current, applications), default=0))
+        update.check_project(release.origin.commit if release else "")
+        update.check_project(stored.checkout)
+    return update
 
 
-def _warn_of_old_checkout(stored: record.Record) -> None:
-    applications = map(record.get_application, stored.services)
-    release = stored.find(max(map(stored.get_current, applications), default=0))
-    commits = [release.origin.commit if release else "", stored.checkout]
-    for commit in dict.fromkeys(commits):
-        if origins.is_commit_missing(pathlib.Path.cwd(), commit):
-            pulumi.warn(
-                f"This checkout does not contain commit {commit[:10]}, which was deployed "
-                "to this stack. This update may undo newer changes. To keep them, pull or "
-                "merge that commit first."
-            )
-            return
+def _warn_of_missing(checkout: str, commit: str) -> None:
+    pulumi.warn(
+        f"{checkout} does not contain commit {commit[:10]}, which was deployed "
+        "to this stack. This update may undo newer changes. To keep them, pull or "
+        "merge that commit first."
+    )
 
 
 class ReleaseRecord(pulumi.ComponentResource):
@@ -104,19 +161,22 @@ class ReleaseRecord(pulumi.ComponentResource):
         if pulumi.runtime.is_dry_run() or not plugins.is_run_by_pulumi():
             return
 
-        checkout = origins.read_checkout(pathlib.Path.cwd())
-        update.record.checkout = checkout.commit
-        self._origin = _make_origin(update, checkout)
+        self._checkout = origins.read_checkout(pathlib.Path.cwd())
         # Pulumi waits for every output.
-        self._written: pulumi.Output[None] = pulumi.Output.from_input(
-            self._write(joined)
-        )
+        update.written = pulumi.Output.from_input(self._write(joined))
 
     async def _write(self, joined: pulumi.Output[Any]) -> None:
+        # Read git early, because the user may continue to edit while hosts boot.
+        await self.urn.future()
+        checkouts = self._record_checkouts()
         # By the time the hosts have joined, the program has declared its services.
         await joined.is_known()
         stored = self._update.record
         declared = dict(self._update.services)
+        is_partial = bool(self._update.request.application)
+        if is_partial and not declared:
+            return
+
         deployed = {}
         configs = await self._read_configs()
         for name, service in declared.items():
@@ -127,14 +187,53 @@ class ReleaseRecord(pulumi.ComponentResource):
             # Programs in other languages declare their applications later.
             stored.declared = []
         elif deployed.keys() == declared.keys():
-            await self._add_release(deployed)
+            await self._add_release(deployed, checkouts)
         else:
             self._note_failure(deployed)
+        if not is_partial:
+            stored.checkout = self._checkout.commit
+            stored.baseline = await self._choose_baseline()
+        earlier_tasks = asyncio.all_tasks()
         self.register_outputs(storage.encode(stored, pulumi.Output.secret))
+        if is_partial:
+            # `stop_after_failure` must not end the program before the outputs are sent.
+            await asyncio.wait(asyncio.all_tasks() - earlier_tasks)
+
+    def _record_checkouts(self) -> record.Origins:
+        """Record and return the commit that each application's files are read from."""
+        checkouts = {}
+        for name, paths in self._update.sources.items():
+            checkouts[name] = origins.read_application(paths)
+            commits = [self._checkout.commit, checkouts[name].commit]
+            self._update.record.checkouts[name] = commits
+        return checkouts
+
+    async def _choose_baseline(self) -> baselines.Baseline | None:
+        """Return the baseline that holds when this full update ends."""
+        previous = self._update.record.baseline
+        planned = self._update.baseline
+        if planned is None or planned == previous:
+            return planned
+        resources = self._update.resources
+        has_failed = self._update.record.failed
+        if not has_failed and len(await failures.list_succeeded(resources)) == len(
+            resources
+        ):
+            return planned
+        return previous.keep_unaffected(planned) if previous else None
+
+    def _list_skipped(self, services: Collection[str]) -> list[str]:
+        """List the given services that `up APPLICATION` leaves as they run."""
+        only = self._update.request.application
+        return [
+            name for name in services if only not in ("", record.get_application(name))
+        ]
 
     def _note_failure(self, deployed: record.Services) -> None:
         stored = self._update.record
-        stored.failed = sorted(self._update.services.keys() - deployed.keys())
+        failed = self._update.services.keys() - deployed.keys()
+        stored.failed = sorted([*failed, *self._list_skipped(stored.failed)])
+        stored.released_alone = ""
         if promotion := self._update.ended_promotion:
             stored.promotion = dataclasses.replace(promotion, is_complete=False)
         # `platform` must describe every image that a later update may reuse.
@@ -142,21 +241,29 @@ class ReleaseRecord(pulumi.ComponentResource):
             stored.platform = self._platform
             stored.unreleased |= deployed
 
-    async def _add_release(self, deployed: record.Services) -> None:
+    async def _add_release(
+        self, deployed: record.Services, checkouts: record.Origins
+    ) -> None:
         stored = self._update.record
         undeclared = stored.services.keys() - {*stored.declared}
-        others = {name: stored.services[name] for name in sorted(undeclared)}
-        stored.add(self._origin, {**others, **deployed})
-        stored.declared = sorted(deployed)
-        stored.platform = self._platform
+        kept = undeclared.union(self._list_skipped(stored.services))
+        services = {name: stored.services[name] for name in sorted(kept)} | dict(
+            deployed
+        )
         for name in deployed:
             if await self._update.services[name].is_held.future() is False:
                 stored.holds.pop(name, None)
+
+        applications = _choose_origins(self._update, services, checkouts)
+        origin = _make_origin(self._update, self._checkout, applications)
+        stored.add(origin, services, applications, self._update.request.application)
+        stored.declared = sorted([*deployed, *self._list_skipped(stored.declared)])
+        stored.platform = self._platform
         if promotion := self._update.request.promotion:
             stored.promotion = dataclasses.replace(promotion, is_complete=True)
 
     async def _read_configs(self) -> versions.Configs:
-        configs = {}
+        configs = dict(self._update.external_configs)
         for config in self._update.configs:
             keys = ("name", "data", "templating")
             outputs = {key: await _read_output(config, key) for key in keys}
@@ -185,12 +292,35 @@ class ReleaseRecord(pulumi.ComponentResource):
         return dataclasses.replace(version, image=image, source=source)
 
 
-def _make_origin(update: Update, origin: origins.Origin) -> origins.Origin:
+def _make_origin(
+    update: Update,
+    origin: origins.Origin,
+    applications: record.Origins,
+) -> origins.Origin:
     """Return the origin of this update, with the commit that its images were built from."""
+    if any(application.dirty for application in applications.values()):
+        origin = dataclasses.replace(origin, dirty=True)
     built: origins.Origin | record.Promotion = update.record.promotion or origin
     if update.keeps_images and (running := update.record.find_running()):
         built = running.origin
     return dataclasses.replace(origin, commit=built.commit, dirty=built.dirty)
+
+
+def _choose_origins(
+    update: Update,
+    services: record.Services,
+    checkouts: record.Origins,
+) -> record.Origins:
+    """Return the commit that each application's images come from, if it is known."""
+    stored = update.record
+    held = set(map(record.get_application, stored.holds))
+    built = stored.promotion.applications if stored.promotion else checkouts
+    chosen = {}
+    for name in sorted(set(map(record.get_application, services))):
+        is_kept = name not in checkouts or name in held or update.keeps_images
+        if origin := stored.find_origin(name) if is_kept else built.get(name):
+            chosen[name] = origin
+    return chosen
 
 
 async def _read_output(resource: pulumi.Resource, key: str) -> Any:

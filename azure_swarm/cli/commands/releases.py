@@ -1,11 +1,13 @@
 """List the releases, with their time, commit and who deployed them."""
 
 import json
+from typing import Any
 
 from azure_swarm.cli import declarations
 from azure_swarm.operate import messages
 from azure_swarm.operate.deployment import rollback_plans, swarm_list
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.releases import record
 
 COMMAND = declarations.COMMANDS["releases"]
 
@@ -23,19 +25,20 @@ def run(stack: Stack, as_json: bool) -> int:
         running = None
     listed = planner.record.releases[::-1]
     if as_json:
-        rows = [
-            {**swarm_list.make_row(one), "running": one is running} for one in listed
-        ]
+        rows = [{**_make_row(one), "running": one is running} for one in listed]
         print(json.dumps(rows, indent=2))
         return 0
 
+    applications = _list_own_columns(listed)
     table = []
     for release in listed:
         origin = release.origin
         time = origin.time[:16].replace("T", " ")
         mark = "runs now" if release is running else ""
-        table.append([str(release.number), time, origin.title, origin.person, mark])
-    heads = ["release", "time (UTC)", "commit", "person", ""]
+        titles = {name: own.title for name, own in release.applications.items()}
+        commits = [origin.title, *(titles.get(name, "-") for name in applications)]
+        table.append([str(release.number), time, *commits, origin.person, mark])
+    heads = ["release", "time (UTC)", "commit", *applications, "person", ""]
     print(
         messages.make_table(heads, table) or f"Stack {stack.name} has no release yet."
     )
@@ -58,3 +61,22 @@ def run(stack: Stack, as_json: bool) -> int:
             f"update, '{stack.hints.make('rollback')}' returns to the last good release."
         )
     return 0
+
+
+def _make_row(release: record.Release) -> dict[str, Any]:
+    applications = {
+        name: {"commit": origin.commit, "dirty": origin.dirty}
+        for name, origin in release.applications.items()
+    }
+    return {**swarm_list.make_row(release), "applications": applications}
+
+
+def _list_own_columns(listed: list[record.Release]) -> list[str]:
+    """List the applications to show in columns; none if the project's commit describes them all."""
+    names = set()
+    differs = False
+    for release in listed:
+        for name, origin in release.applications.items():
+            names.add(name)
+            differs |= origin.title != release.origin.title
+    return sorted(names) if differs else []

@@ -53,6 +53,7 @@ def make_promotion(
         pulled={name: pulled[name] for name in pulled if name not in untested},
         superseded=_list_configured_digests(stack, stored),
         is_detached=check_detached(stack, source),
+        applications=release.applications,
     )
 
 

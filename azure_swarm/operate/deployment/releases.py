@@ -73,7 +73,9 @@ def _prepend(older: record.Record, stored: record.Record) -> record.Record:
 
 def _add(target: record.Record, release: record.Release) -> None:
     images = {name: version.image for name, version in target.services.items()}
-    target.add(release.origin, _add_digests(release.services, images))
+    target.add(
+        release.origin, _add_digests(release.services, images), release.applications
+    )
     _complete(target)
 
 
@@ -105,7 +107,7 @@ def _catch_up(stack: Stack, stored: record.Record, survey: surveys.Survey) -> No
     if not exported or not (changed or is_first) or is_rolling_back:
         return
 
-    if history.has_failed(stack):
+    if stored.failed or history.has_failed(stack):
         # Only the outputs of `Cluster.export` still describe the last successful update.
         if stored.releases or "images" not in stack.outputs:
             return
@@ -154,8 +156,8 @@ def _add_last_update(
             map(record.get_application, changed), newest.number - 1
         )
         previous |= newest.previous
-        stored.releases[-1] = record.Release(
-            newest.number, newest.origin, deployed, previous
+        stored.releases[-1] = dataclasses.replace(
+            newest, services=deployed, previous=previous
         )
         stored.services = dict(deployed)
     stored.add(origin, deployed)

@@ -18,7 +18,7 @@ _PATTERNS = (
 def list_options(stack: Stack, request: requests.Request) -> list[str]:
     """List the options that limit `pulumi up` or `pulumi preview` to the requested application.
 
-    Raise a `ToolError` if the application is not deployed.
+    Raise a `ToolError` if the application is not deployed, or cannot be released alone.
     """
     if not request.application:
         return []
@@ -31,11 +31,25 @@ def list_options(stack: Stack, request: requests.Request) -> list[str]:
             f"(deployed applications: {deployed}). To deploy an application for the first "
             f"time, run '{stack.hints.make('up')}' without its name."
         )
+    for cluster in stack.public.list_chosen():
+        _require_separable(cluster, request.application)
     return [
         f"--target={pattern.format(name=name)}"
         for name in sorted(components[request.application])
         for pattern in _PATTERNS
     ]
+
+
+def _require_separable(cluster: Stack, application: str) -> None:
+    """Raise a `ToolError` if a cluster runs an application, but has no baseline for it."""
+    deployed = map(record.get_application, release_state.index_services(cluster.export))
+    separable = release_state.find_outputs(cluster.export).get("separable", ())
+    if application in deployed and application not in separable:
+        raise operate.ToolError(
+            f"Application '{application}' cannot be released alone. The last full update "
+            "failed, ran with an older azure-swarm, or did not list it in a cluster's "
+            f"applications. Deploy all applications with '{cluster.hints.make('up')}'."
+        )
 
 
 def _index_components(stack: Stack) -> dict[str, set[str]]:

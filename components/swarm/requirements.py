@@ -1,0 +1,216 @@
+"""Records what applications require of shared resources, and checks it for `up APPLICATION`."""
+
+import base64
+import collections
+import dataclasses
+import json
+from collections.abc import Collection, Iterable, Mapping
+from typing import Any, NoReturn
+
+from azure_swarm import sites
+from azure_swarm.boot import automation as host_automation
+from azure_swarm.components import inputs
+from azure_swarm.components.host import present
+from azure_swarm.components.swarm import (
+    applications,
+    compose_stack,
+    env_values,
+    forwarding,
+    release_record,
+)
+from azure_swarm.compose import secret_texts
+from azure_swarm.engine_api import Service, automation, mounts
+from azure_swarm.releases import baselines, record, requests, versions
+from azure_swarm.sites import routes
+
+# These arguments of a `Cluster` take effect through the applications' own resources.
+_APPLICATION_SETTINGS = {
+    "allow_data_loss",
+    "allow_outside",
+    "applications",
+    "env_files",
+    "image_digests",
+    "mirrored_images",
+    "registry_accounts",
+    "secrets",
+    "variables",
+}
+
+
+def make_baseline(
+    settings: Mapping[str, Any],
+    parsed: applications.Applications,
+    ports: forwarding.Forwarding,
+) -> baselines.Baseline:
+    """Return the baseline of a full update. `settings` are the arguments of its `Cluster`."""
+    models = {name: parsed.models[name] for name in settings.get("applications", ())}
+    external = set().union(*map(compose_stack.list_external, models.values()))
+    uses = compose_stack.order_stacks(models)
+    services = sorted(
+        f"{name}_{key}" for name in models for key in models[name].services
+    )
+    return baselines.Baseline(
+        settings=_hash_settings(settings),
+        requirements={
+            name: _hash_requirements(parsed, name, external) for name in models
+        },
+        services=services,
+        dependents=[name for name in services if uses[record.get_application(name)]],
+        external=sorted(external),
+        routes=sorted(_hash_routes(parsed.routes)),
+        tcp_ports=list(ports.tcp_ports),
+        udp_ports=ports.udp_ports,
+    )
+
+
+def find_baseline(swarm: str, settings: Mapping[str, Any]) -> baselines.Baseline | None:
+    """Return a cluster's baseline during `up APPLICATION`, and None during a full update.
+
+    Raise a `ComponentError` if the arguments of the `Cluster` differ from the baseline.
+    """
+    if not requests.read().application:
+        return None
+    baseline = release_record.read_record(swarm).baseline
+    if baseline is None:
+        _refuse(f"no full update has completed with the current settings of '{swarm}'")
+    if changed := baselines.list_changes(baseline.settings, _hash_settings(settings)):
+        _refuse(
+            f"these settings differ from the last full update: {', '.join(changed)}"
+        )
+    return baseline
+
+
+def check_hosts(names: Iterable[str]) -> None:
+    """Raise a `ComponentError` if a host is not deployed.
+
+    Pulumi updates providers despite `--target`, so the swarm provider would use that host.
+    """
+    if missing := [name for name in names if not present.has_machine(name)]:
+        _refuse(f"only a full update can create the hosts {', '.join(missing)}")
+
+
+def check_application(
+    baseline: baselines.Baseline,
+    parsed: applications.Applications,
+    name: str,
+) -> None:
+    """Raise a `ComponentError` if an application needs a change of any shared resource."""
+    deployed = {one for one in baseline.services if record.get_application(one) == name}
+    if name not in parsed.models:
+        if deployed:
+            _refuse("the setting applications no longer lists it")
+        return
+
+    # Pulumi would silently keep a service that a lock or the backup schedule depends on.
+    if removed := deployed - {f"{name}_{key}" for key in parsed.models[name].services}:
+        _refuse(f"only a full update can remove {', '.join(sorted(removed))}")
+
+    required = _hash_requirements(parsed, name, baseline.external)
+    changed = baselines.list_changes(baseline.requirements.get(name, {}), required)
+    if not changed and not _hash_routes(parsed.routes).issubset(baseline.routes):
+        changed = ["routes"]
+    if changed:
+        _refuse(
+            f"its {' and '.join(changed)} differ from the last full update, "
+            "which affects resources that all applications share"
+        )
+
+
+def _refuse(reason: str) -> NoReturn:
+    """Raise the `ComponentError` that refuses `up APPLICATION`."""
+    raise inputs.ComponentError(
+        f"Application '{requests.read().application}' cannot be released alone, because "
+        f"{reason}. Nothing was changed. Undo that change, or deploy all applications "
+        f"from an up-to-date checkout with '{env_values.make_hints().make('up')}'."
+    )
+
+
+def _hash_settings(settings: Mapping[str, Any]) -> dict[str, str]:
+    return {
+        key.replace("_", " "): _hash(value, {})
+        for key, value in settings.items()
+        if key not in _APPLICATION_SETTINGS
+    }
+
+
+def _hash_requirements(
+    parsed: applications.Applications,
+    name: str,
+    external: Collection[str],
+) -> dict[str, str]:
+    model = parsed.models[name]
+    specs = list(model.services.values())
+    objects = compose_stack.index_objects(model)
+    parts: dict[str, list[Any]] = collections.defaultdict(list)
+    parts["published ports"] = sorted(model.published, key=repr)
+    parts["shared networks, configs or secrets"] = [
+        {key: _decode_data(objects[key]) for key in objects if key in external},
+        sorted(compose_stack.list_external(model) - {f"net:{sites.NETWORK}"}),
+    ]
+    parts["schedules or autoscaling rules"] = [
+        host_automation.is_needed(specs),
+        any(map(automation.awaits_schedule, specs)),
+    ]
+    for key, spec in sorted(model.services.items()):
+        for part, value in _describe_service(parsed, spec).items():
+            parts[part].append((key, value))
+    return {part: _hash(value, model.outputs) for part, value in parts.items()}
+
+
+def _describe_service(
+    parsed: applications.Applications,
+    spec: Mapping[str, Any],
+) -> dict[str, Any]:
+    """Return the parts of a service spec that shared resources depend on."""
+    service = Service(spec)
+    template = spec["TaskTemplate"]
+    parts: dict[str, Any] = {}
+    if service.ports:
+        # The hosts that serve a port in host mode are the load balancer's backends.
+        has_host_port = any(port.get("PublishMode") == "host" for port in service.ports)
+        placement = template.get("Placement") if has_host_port else None
+        parts["published ports"] = [
+            service.labels.get(applications.READY_LABEL),
+            placement,
+        ]
+    if service.mounts:
+        parts["mounts"] = [mounts.extract(spec), service.name in parsed.on_disk]
+    if reserved := template.get("Resources", {}).get("Reservations"):
+        # The default update order depends on the capacity that other applications leave.
+        parts["reservations"] = [reserved, spec.get("UpdateConfig", {}).get("Order")]
+
+    labels = {**service.container.get("Labels", {}), **service.labels}
+    routing = {key: labels[key] for key in labels if key.lower().startswith("traefik.")}
+    if parsed.routes and routing:
+        parts["routes"] = [routing, service.name in parsed.routes.services]
+    return parts
+
+
+def _decode_data(spec: Mapping[str, Any]) -> dict[str, Any]:
+    """Return an object's spec with its data as text, so that `_hash` finds its placeholders."""
+    return {**spec, "Data": base64.b64decode(spec.get("Data", "")).decode("latin-1")}
+
+
+def _hash_routes(planned: sites.Routes | None) -> set[str]:
+    """Hash each entry of the proxy's configuration, except the entry with its overall version."""
+    sections = planned.http.values() if planned else []
+    return {
+        versions.make_hash([name, entry])
+        for section in sections
+        for name, entry in section.items()
+        if name != routes.READY
+    }
+
+
+def _hash(value: Any, outputs: Mapping[str, Any]) -> str:
+    """Hash a value, together with the secret settings that its placeholders stand for."""
+    known = {key: text for key, text in outputs.items() if isinstance(text, str)}
+    text = json.dumps(value, sort_keys=True, default=_make_plain)
+    return versions.make_hash(secret_texts.replace_placeholders(text, known.get))
+
+
+def _make_plain(value: Any) -> Any:
+    """Return a value in a form that JSON supports; None for a Pulumi output or resource."""
+    if dataclasses.is_dataclass(type(value)):
+        return [getattr(value, field.name) for field in dataclasses.fields(value)]
+    return dict(value) if isinstance(value, Mapping) else None
