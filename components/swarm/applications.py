@@ -112,7 +112,7 @@ class Applications:
 
         for service in services:
             if service not in built and service.removeprefix(prefix) not in built:
-                known = ", ".join(built) or "there is none"
+                known = ", ".join(built) or "no service has a build section"
                 raise inputs.ComponentError(
                     "Each image digest must be that of a service whose image is built "
                     f"({known}); got '{service}'."
@@ -240,7 +240,7 @@ def _warn_of_unused(
         if f"secrets.{name}" not in used:
             pulumi.warn(
                 f"secrets.{name} has no effect: no compose file declares such a secret "
-                f"of its own. If it is a variable, set variables.{name} in its place."
+                f"of its own. If it is a variable, set variables.{name} instead."
             )
 
 

@@ -370,7 +370,7 @@ class ComposeStack(pulumi.ComponentResource):
                 expected = f"given, since the program builds the images of {built}"
                 checks.require("registry", None, expected)
             if args.get("mirrored_images") and "registry" not in args:
-                expected = "given, since it gets copies of images"
+                expected = "given, because mirrored images are copied to it"
                 checks.require("registry", None, expected)
             given = args.get("secrets", {})
             if unknown := sorted(given.keys() - model.secrets.keys()):
@@ -556,7 +556,7 @@ class ComposeStack(pulumi.ComponentResource):
         if storage.stop_first(spec):
             pulumi.warn(
                 f"Service '{name}' gets 'order: stop-first', since two tasks would write "
-                "to the same files; it does not answer while it is updated.",
+                "to the same files. It has downtime during each update.",
                 self,
             )
 

@@ -39,7 +39,7 @@ class Wanted:
 
     image: pulumi.Input[str]
     source: str
-    """The content hash, digest or tag; empty if another stack decides, or nobody."""
+    """The content hash, digest or tag; empty if the checkout does not choose the image."""
     actual_source: pulumi.Input[str]
     """The source once the image exists."""
     is_private: bool = True
@@ -312,7 +312,7 @@ class ServiceImages:
         )
 
     def _mirror_image(self, name: str, image: str) -> copied_image.CopiedImage | None:
-        """Copy an image of another registry into the private one, if a pattern asks for it."""
+        """Copy an image of another registry into the private registry, if a pattern matches."""
         server, repository, _ = engine_names.split_reference(image)
         full_name = f"{_get_written_registry(image)}/{repository}"
         patterns = self._args.get("mirrored_images", ())
@@ -328,7 +328,7 @@ class ServiceImages:
         account = self._find_login(image) or {}
         args: copied_image.CopiedImageArgs = {
             "registry": self._args["registry"],
-            # A port is no part of a repository's name.
+            # A port is not part of a repository's name.
             "repository": f"mirror/{full_name.replace(':', '-')}",
             "source": copied_image.ImageSource(server, {name: image}, account),
         }
@@ -337,7 +337,7 @@ class ServiceImages:
         return copied_image.CopiedImage(name, args, self._child)
 
     def _find_login(self, image: str) -> pulumi.Input[Any] | None:
-        """Return the account for the registry of an image, or None if none is known."""
+        """Return the credentials for an image's registry, or None if they are unknown."""
         server = engine_names.get_registry(image)
         accounts = self._args.get("registry_accounts", {})
         for key in (_get_written_registry(image), server):

@@ -46,7 +46,7 @@ def run(stack: Stack, as_json: bool) -> int:
         print(f"Service {name} is rolled back to release {hold.release}.")
     for name in left_alone:
         print(
-            f"Service {name} keeps changes of a failed update, which a rollback leaves alone."
+            f"Service {name} keeps changes of a failed update, which a rollback does not undo."
         )
     if promoted := planner.record.promotion:
         result = (

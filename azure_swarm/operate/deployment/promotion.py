@@ -73,7 +73,7 @@ def make_request(
     if stack.settings[FROM]:
         raise operate.ToolError(
             f"Pulumi.{stack.name}.yaml: {FROM} must be empty, because stack {source.name} "
-            f"has another passphrase; got '{stack.settings[FROM]}'. Remove the setting."
+            f"has a different passphrase; got '{stack.settings[FROM]}'. Remove the setting."
         )
 
     names = ["images", "registryLogin"]

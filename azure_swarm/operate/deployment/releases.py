@@ -1,7 +1,7 @@
 """Reads the release record for a command, and adds the releases that it is missing.
 
-The program records its own updates. Missing are those of older clients, and of services
-that a program declares outside a `ComposeStack`, or in another language.
+The program records its own updates. It cannot record the updates of older clients, or
+services that are declared outside a `ComposeStack` or in another language.
 """
 
 import contextlib
@@ -39,7 +39,7 @@ def store(stack: Stack, changed: record.Record) -> None:
 
 
 def import_missing(stack: Stack) -> None:
-    """Record what runs before an update changes it, if the program has not recorded it."""
+    """Record the running services before an update, unless the program has recorded them."""
     for public in stack.public.list_clusters():
         declared = release_state.find_outputs(public.export).get("declared", ())
         is_recorded = _list_exported(public).keys() <= set(declared)
