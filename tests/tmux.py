@@ -6,7 +6,7 @@ import uuid
 
 from tests import checkout, waiting
 
-_ENDED = "exit code: "
+_ENDED = "The command ended with "
 _INSTALL = """
 root=$1
 . "$root/azure_swarm/setup/lib.sh"

@@ -75,10 +75,15 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
         from azure_swarm.operate.azure import admission
 
         admission.sweep(stack)
-    if command.deploys and code == 0 and not options.get("as_json"):
+    is_plan_only = name != "up" and options.get("as_json")
+    if command.deploys and code == 0 and not is_plan_only:
         runs.record_backend(stack)
     if code and command.needs_docker:
-        _require_readable_secrets(stack)
+        try:
+            _require_readable_secrets(stack)
+        except operate.ToolError as error:
+            # The command has already printed its JSON result.
+            return terminal.report(error, as_json=False)
     return code
 
 

@@ -31,10 +31,10 @@ def write_application(user, page, last_step=""):
     (user.repository / "index.html").write_text(page)
 
 
-def run(user, command, interrupt_at=""):
+def run(user, command, interrupt_at=()):
     with tmux.start(command, user.repository, user.variables) as terminal:
-        if interrupt_at:
-            terminal.wait_for(interrupt_at)
+        for text in interrupt_at:
+            terminal.wait_for(text)
             terminal.call("send-keys", "C-c")
         code, screen = terminal.finish()
     print(screen)
@@ -65,21 +65,24 @@ def test_a_first_deployment_a_release_a_failure_and_ctrl_c(user, up):
     )
 
     write_application(user, "Interrupted")
-    code, interruption = run(user, up, interrupt_at="Rollout ")
+    code, interruption = run(user, up, interrupt_at=["Rollout "])
     assert code != 0
     assert "The update was interrupted." in interruption
     assert interruption.endswith("To continue, run 'azure-swarm up'.\n")
-    assert run(user, up)[0] == 0
+    code, continuation = run(user, up)
+    assert code == 0
+    assert "Release 3, commit " in continuation
 
 
 def test_build_output_appears_during_the_build_without_secrets(user):
     setting = ("--secret", "--path", "variables.TOKEN")
     user.run("azure-swarm", "pulumi", "config", "set", *setting, typed=team.PASSWORD)
-    # The step ends only when it is interrupted.
+    # The step is still running when the test interrupts it.
     step = "RUN echo Using $(cat /www/index.html) && timeout 120 tail -f /dev/null"
     write_application(user, team.PASSWORD, step)
 
-    code, screen = run(user, "azure-swarm up", interrupt_at=" Using [secret]")
+    # Docker's provider ignores the first Ctrl-C.
+    code, screen = run(user, "azure-swarm up", [" Using [secret]", "Ctrl-C again"])
 
     assert code != 0
     assert "The update was interrupted." in screen

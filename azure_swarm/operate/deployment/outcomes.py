@@ -11,7 +11,7 @@ from azure_swarm.operate.deployment import releases, surveys, swarm_list
 from azure_swarm.operate.display import runners
 from azure_swarm.operate.health import deployed, status
 from azure_swarm.operate.hosts import data_guard
-from azure_swarm.operate.stack import pulumi_cli, release_state, state
+from azure_swarm.operate.stack import clusters, pulumi_cli, release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.releases import record
@@ -75,9 +75,13 @@ def show_success(
     stack: Stack,
     runner: runners.Runner,
     report: pulumi_cli.Report,
+    before: Any,
 ) -> Outcome:
-    """Show the release and the changes of an update, and wait until the URLs respond."""
-    released = _show_releases(stack, report)
+    """Show the release and the changes of an update, and wait until the URLs respond.
+
+    `before` is the state at the start of the update.
+    """
+    released = _show_releases(stack) if _has_released(stack, before, report) else []
     _show_allowed_losses(stack)
     if isinstance(runner, runners.Summary):
         terminal.show(_count_changes(report))
@@ -92,10 +96,11 @@ def show_success(
         print(f"\n{error}\n'{stack.hints.make('doctor')}' looks for the cause.")
     if code and _has_updated_services(report):
         print(f"'{stack.hints.make('rollback')}' returns to the previous release.")
+    _show_spreading_hint(stack, before, report)
     return Outcome(code, report.changes, released, _list_urls(stack), error)
 
 
-def show_spreading_hint(stack: Stack, before: Any, report: pulumi_cli.Report) -> None:
+def _show_spreading_hint(stack: Stack, before: Any, report: pulumi_cli.Report) -> None:
     """Explain that added hosts stay idle, if the state `before` the update had services."""
     verbs = [change.verb for change in report.changes if ":SwarmNode::" in change.urn]
     has_added_hosts = verbs.count("created") > verbs.count("deleted")
@@ -136,10 +141,21 @@ def _has_updated_services(report: pulumi_cli.Report) -> bool:
     return any(one.verb == "updated" and is_service(one.urn) for one in report.changes)
 
 
-def _show_releases(stack: Stack, report: pulumi_cli.Report) -> list[record.Release]:
+def _has_released(stack: Stack, before: Any, report: pulumi_cli.Report) -> bool:
+    """True if an update changed a service, or completed an interrupted release of images."""
+    if any(is_service(change.urn) for change in report.changes):
+        return True
+    return _list_images(before) != _list_images(stack.public.whole_export)
+
+
+def _list_images(export: Any) -> list[Any]:
+    """List the images in the outputs, which only a successful update sets."""
+    parts = [clusters.select(export, name) for name in clusters.list_names(export)]
+    return [clusters.read_outputs(part).get("stacks") for part in parts]
+
+
+def _show_releases(stack: Stack) -> list[record.Release]:
     """Complete the record after a successful update, copy it to the swarm, and show it."""
-    if not any(is_service(change.urn) for change in report.changes):
-        return []
     released = []
     for cluster in stack.list_clusters():
         try:

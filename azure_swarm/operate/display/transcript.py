@@ -10,6 +10,8 @@ from azure_swarm.operate.stack import events, state
 _LABELS = {events.Severity.NOTE: "Note", events.Severity.WARNING: "Warning"}
 # These follow every failure, and do not name its cause.
 _GENERIC_ERRORS = re.compile(r"(update|preview) failed$|Nothing is deleted until")
+# The Docker provider logs each error with this text, and then reports the error again.
+_PROVIDER_LOG = " sdk.helper_schema: "
 _STOPPING = screen.Row(
     "Stopping",
     "Waiting for the running steps to end. Press Ctrl-C again to stop immediately.",
@@ -88,7 +90,7 @@ class Transcript:
 
     def _add_error(self, text: str) -> None:
         is_redundant = self.errors and _GENERIC_ERRORS.match(text)
-        if text not in self.errors and not is_redundant:
+        if text not in self.errors and not is_redundant and _PROVIDER_LOG not in text:
             self.errors.append(text)
 
     def _show_once(self, severity: events.Severity, text: str) -> None:

@@ -128,6 +128,7 @@ def test_only_a_run_that_a_person_starts_reaches_prod(runner):
 
 def test_the_command_in_the_summary_promotes_the_release_that_it_shows(runner):
     plan = {"changes": [], "release": 12, "warnings": ["The quota is too low."]}
+    plan["summary"] = ["Restart   service notes_web: image"]
     (runner.folder / "output").write_text(json.dumps(plan))
     assert runner.run("test"), runner.log
     summary = (runner.folder / "summary").read_text()
@@ -138,6 +139,7 @@ def test_the_command_in_the_summary_promotes_the_release_that_it_shows(runner):
     assert runner.run("prod"), runner.log
     assert runner.log.startswith("promote --from test --release 12 -s prod ")
     assert summary.index("The quota is too low.") < summary.index("changes")
+    assert summary.index("notes_web: image") < summary.index("changes")
 
 
 def test_an_approval_without_a_release_deploys_nothing(runner):
