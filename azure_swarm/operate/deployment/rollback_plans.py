@@ -157,6 +157,13 @@ class Planner:
     ) -> dict[str, record.Release]:
         """Undo an unfinished update, or else the newest release. Never go further twice."""
         stored = self.record
+        if (
+            stored.released_alone
+            and not application
+            and not history.has_failed(self._stack)
+        ):
+            # An earlier failure of another application is not the last change.
+            applications = [stored.released_alone]
         unfinished = set(map(record.get_application, self._list_unfinished()))
         numbers = {}
         for key in applications:
@@ -191,6 +198,9 @@ class Planner:
         unfinished = [
             one for one in marked if release_state.is_rolling_back(self.entries[one])
         ]
+        # `up APPLICATION` can succeed while the failure of another application remains.
+        touched = {*self.record.failed, *self.record.unreleased}
+        unfinished += touched.intersection([*deviating, *marked])
         for name in self.running.keys() & self.record.services.keys() & set(deviating):
             recorded = self.record.services[name].image
             if not versions.is_same_image(recorded, self._task_images[name]):
