@@ -171,7 +171,7 @@ def _make_plan(
     """Return the plan that lists each service's image after the promotion."""
     remarks = [
         f"Promoting release {release.number} of stack {promoted.stack}, "
-        f"commit {release.origin.title}."
+        f"commit {release.title}."
     ]
     images = {**promoted.digests, **promoted.pulled, **untested}
     times = dict.fromkeys(images.keys() - untested.keys(), release.origin.time)

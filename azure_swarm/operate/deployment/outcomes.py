@@ -175,7 +175,7 @@ def _show_release(stack: Stack) -> record.Release | None:
     if stored.releases:
         swarm_list.write(stack, stored, survey.list_idle())
     if release := stored.find_running():
-        print(f"Release {release.number}, commit {release.origin.title}.")
+        print(f"Release {release.number}, commit {release.title}.")
     return release
 
 

@@ -44,7 +44,7 @@ class Verdict:
             "problems": self.problems,
             **_report_release(self.live.common),
             "applications": {
-                name: _report_release(releases[name]) for name in releases
+                name: _report_release(releases[name], name) for name in releases
             },
             "modified": self.live.modified,
             "url": self.url or None,
@@ -52,10 +52,10 @@ class Verdict:
 
     def _describe_release(self) -> str:
         if release := self.live.common:
-            text = f"Release {release.number}, commit {release.origin.title}"
+            text = f"Release {release.number}, commit {release.title}"
         elif self.live.by_application:
             text = "Releases " + " and ".join(
-                f"{release.number} ({name}, commit {release.origin.title})"
+                f"{release.number} ({name}, commit {release.get_origin(name).title})"
                 for name, release in self.live.by_application.items()
             )
         else:
@@ -71,13 +71,16 @@ def make(outputs: status.Status, seen: Observation, live: LiveReleases) -> Verdi
     return Verdict(problems, live, _choose_url(outputs))
 
 
-def _report_release(release: record.Release | None) -> dict[str, Any]:
+def _report_release(
+    release: record.Release | None, application: str = ""
+) -> dict[str, Any]:
     if release is None:
         return {"release": None, "commit": None, "dirty": None}
+    origin = release.get_origin(application)
     return {
         "release": release.number,
-        "commit": release.origin.commit or None,
-        "dirty": release.origin.dirty,
+        "commit": origin.commit or None,
+        "dirty": origin.dirty,
     }
 
 
