@@ -31,6 +31,8 @@ from azure_swarm.components.swarm import (
     image_volumes,
     port_lists,
     promoted_images,
+    requirements,
+    running_applications,
     schedules,
     swarm_cluster,
     volume_disk,
@@ -38,6 +40,7 @@ from azure_swarm.components.swarm import (
 from azure_swarm.components.swarm.sites import built_in, prerequisites
 from azure_swarm.compose import env_sources
 from azure_swarm.engine_api import ApiObject, disk, homes
+from azure_swarm.releases import baselines, record, requests
 
 _URLS = {80: "http://{address}", 443: "https://{address}"}
 _LONGEST_NAME = 20
@@ -171,6 +174,9 @@ class Cluster:
     Component names are prefixed with the cluster's name. With an empty name, they are `net`,
     `manager-0` and so on. `Cluster` is not itself a Pulumi component, so the components keep
     their URNs if a program later declares them directly.
+
+    During `up APPLICATION`, only that application's files are read. The other applications
+    and the open ports come from the previous state, and `sites` is None.
     """
 
     network: networks.ClusterNetwork
@@ -218,6 +224,8 @@ class Cluster:
 
         self._prefix = f"{name}-" if name else ""
         self._disk_name = f"{self._prefix}volumes"
+        self._swarm_name = f"{self._prefix}swarm"
+        self._request = requests.read()
         self._args = args
         self._opts = opts
         self._network_options = args.get("network_options", options.NetworkOptions())
@@ -237,8 +245,10 @@ class Cluster:
         # Validate as much as possible before the first resource is declared.
         self._check_engine(name)
         _ = self._host_options.cloud_config  # Reads and checks the user's file.
+        self._baseline = requirements.find_baseline(self._swarm_name, args)
+        paths = self._choose_applications()
         self._applications = applications.read(
-            args.get("applications", {}),
+            paths,
             self._plan,
             self._host_options,
             allow_outside=args.get("allow_outside", False),
@@ -257,11 +267,15 @@ class Cluster:
         if args.get("require_digests"):
             self._applications.refuse_tags()
         self._applications.check_fit(self._network_options)
-        digests = args.get("image_digests", {})
-        self._applications.refuse_unknown_digests(digests, self._prefix)
-        models = {key: self._applications.models[key] for key in given}
+        models = {key: self._applications.models[key] for key in paths}
         order = compose_stack.order_stacks(models)
-        self._forwarding = self._plan_forwarding()
+        if self._baseline is None:
+            digests = args.get("image_digests", {})
+            self._applications.refuse_unknown_digests(digests, self._prefix)
+            self._forwarding = self._plan_forwarding()
+        else:
+            self._check_requirements(self._baseline)
+            self._forwarding = self._keep_forwarding(self._baseline)
         self._automation = self._plan_automation()
 
         parent = opts.parent if opts else None
@@ -280,10 +294,17 @@ class Cluster:
         self.applications = self._create_applications(order)
         if self.sites is not None:
             self.applications[sites.APPLICATION] = self._create_proxies(self.sites)
+        if self._baseline is not None:
+            self.applications |= self._keep_applications(self._baseline)
 
         capacity.warn_of_refusals(self.network.place, declared)
-        locked = self._protect and args.get("stack_lock", True)
-        lock.StackLock(f"{self._prefix}cluster-lock", declared, opts, protect=locked)
+        if self._baseline is None:
+            update = self.swarm.update
+            update.baseline = requirements.make_baseline(
+                args, self._applications, self._forwarding
+            )
+            update.resources = list(declared)
+        self._create_lock(declared, order)
 
     @property
     def specs(self) -> list[ApiObject]:
@@ -346,10 +367,26 @@ class Cluster:
                 path = image.apply(lambda reference: reference.partition("/")[2])
                 images[service] = pulumi.Output.concat(server, "/", path)
 
+        urls = self.urls
+        served = self.sites.served if self.sites else []
+        if self._baseline is not None:
+            # After a failed release, the services' state differs from these outputs.
+            previous = running_applications.read_stack_outputs()
+            released = {name: stacks[name] for name in self._choose_applications()}
+            stacks = previous.get("stacks", stacks) | released
+            urls = previous.get("ingress", urls)
+            served = previous.get("sites", [])
+            for service, image in previous.get("images", {}).items():
+                if (
+                    record.get_application(service.removeprefix(self._prefix))
+                    not in released
+                ):
+                    images[service] = image
+
         pulumi.export("nodes", members)
         pulumi.export("registry", self.registry.server)
-        pulumi.export("ingress", self.urls)
-        pulumi.export("sites", self.sites.served if self.sites else [])
+        pulumi.export("ingress", urls)
+        pulumi.export("sites", served)
         pulumi.export("stacks", stacks)
         pulumi.export("images", images)
         pulumi.export("registryLogin", pulumi.Output.secret(login))
@@ -373,6 +410,32 @@ class Cluster:
         # Keep an existing data disk even if it is unused: services may need their data again.
         return bool(
             self._applications.on_disk or present.find_disk_gib(self._disk_name)
+        )
+
+    def _choose_applications(self) -> dict[str, str | Sequence[str]]:
+        """Return the compose files of the applications that this update deploys."""
+        return {
+            name: paths
+            for name, paths in self._args.get("applications", {}).items()
+            if not self._request.skips(self._swarm_name, name)
+        }
+
+    def _check_requirements(self, baseline: baselines.Baseline) -> None:
+        if self._request.covers(self._swarm_name):
+            name = self._request.application
+            requirements.check_application(baseline, self._applications, name)
+
+    def _keep_forwarding(self, baseline: baselines.Baseline) -> forwarding.Forwarding:
+        """Describe the deployed load balancer, which `up APPLICATION` does not update."""
+        held = present.list_held_udp_ports(f"{self._prefix}net", (), ())
+        return forwarding.Forwarding(
+            pool=[host.name for host in self._plan],
+            tcp_ports=baseline.tcp_ports,
+            udp_ports=baseline.udp_ports,
+            udp_probes={},
+            notes=(),
+            warnings=(),
+            held_udp_ports=sorted(held),
         )
 
     def _plan_forwarding(self) -> forwarding.Forwarding:
@@ -521,6 +584,8 @@ class Cluster:
                 args["availability_set"] = sets[host.role]
             name = host.name.removeprefix(self._prefix)
             hosts[name] = container_host.ContainerHost(host.name, args, self._opts)
+        if self._baseline is not None:
+            requirements.check_hosts(host.host_name for host in hosts.values())
         return hosts
 
     def _create_registry(self) -> container_image.Registry:
@@ -575,7 +640,7 @@ class Cluster:
             # certificates are issued.
             allowed = {*args.get("allow_data_loss", ()), built_in.VOLUME}
             args["allow_data_loss"] = sorted(allowed)
-        return swarm_cluster.SwarmCluster(f"{self._prefix}swarm", args, self._opts)
+        return swarm_cluster.SwarmCluster(self._swarm_name, args, self._opts)
 
     def _create_disk(self) -> volume_disk.VolumeDisk | None:
         host = volume_disk.find_host(self._plan)
@@ -600,7 +665,7 @@ class Cluster:
         return volume_disk.VolumeDisk(self._disk_name, args, self._opts)
 
     def _create_sites(self) -> prerequisites.Sites | None:
-        if self._applications.routes is None or self.ingress is None:
+        if self._applications.routes is None or self.ingress is None or self._baseline:
             return None
         args: prerequisites.SitesArgs = {
             "cluster": self.swarm,
@@ -635,13 +700,59 @@ class Cluster:
                 "secrets": secrets,
                 "external_from": [stacks[other] for other in used],
                 "networks": self.sites.networks if self.sites else {},
-                "after": [],
+                # Pulumi must see the data disk before it keeps the skipped services on it.
+                "after": [self.disk] if self._baseline and self.disk else [],
                 "image_digests": digests,
             }
             if source is not None:
                 args["images_from"] = source
             stacks[application] = compose_stack.ComposeStack(name, args, self._opts)
         return stacks
+
+    def _keep_applications(
+        self, baseline: baselines.Baseline
+    ) -> dict[str, compose_stack.ComposeStack]:
+        """Declare empty components for the applications that `up APPLICATION` skips."""
+        deployed = set(map(record.get_application, baseline.services))
+        if self._site_options.sites:
+            deployed.add(sites.APPLICATION)
+        stacks = {}
+        for application in sorted(deployed - self.applications.keys()):
+            args: compose_stack.ComposeStackArgs = {
+                "cluster": self.swarm,
+                "model": running_applications.make_empty_model(application),
+            }
+            name = f"{self._prefix}{application}"
+            stacks[application] = compose_stack.ComposeStack(name, args, self._opts)
+        return stacks
+
+    def _create_lock(
+        self,
+        declared: Sequence[pulumi.Resource],
+        order: Mapping[str, Sequence[str]],
+    ) -> None:
+        """Declare the cluster's lock, which also preserves the services that an update skips.
+
+        With `--target`, Pulumi tries to delete an undeclared service that depends on a target,
+        unless a declared resource depended on that service in the previous state.
+        """
+        dependents: list[pulumi.Resource] = []
+        for name, stack in self.applications.items():
+            if name not in order or order[name]:
+                dependents += stack.services.values()
+        after = pulumi.ResourceOptions(depends_on=dependents)
+        if self._baseline is not None:
+            declared = list(declared)
+            succeeded = self.swarm.update.stop_after_failure(declared)
+            after.depends_on = pulumi.Output.from_input(succeeded)
+        cluster_lock = lock.StackLock(
+            f"{self._prefix}cluster-lock",
+            declared,
+            pulumi.ResourceOptions.merge(self._opts, after),
+            protect=self._protect and self._args.get("stack_lock", True),
+        )
+        if self._baseline is not None:
+            running_applications.register_serially_after(cluster_lock)
 
     def _create_proxies(self, parts: prerequisites.Sites) -> compose_stack.ComposeStack:
         """Create the `sites` application, which runs the reverse proxies.

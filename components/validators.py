@@ -19,6 +19,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 import yaml
 
 from azure_swarm import boot, compose, hints
+from azure_swarm.releases import requests
 
 Rule = Callable[[object], str | None]
 
@@ -265,7 +266,9 @@ def application(text: str) -> str | None:
             "name=compose file, such as 'shop=../compose.yaml', "
             "with a name of lowercase letters, digits and '-'"
         )
-    if not pathlib.Path(match[2]).is_file():
+    # `up APPLICATION` does not need the checkouts of the other applications.
+    is_read = requests.read().application in ("", match[1])
+    if is_read and not pathlib.Path(match[2]).is_file():
         return "the path of a compose file that exists"
     return None
 

@@ -1,0 +1,368 @@
+"""`up APPLICATION`, and applications in other repositories."""
+
+import json
+import os
+import shutil
+import subprocess
+from unittest import mock
+
+import pytest
+
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.types import service
+from azure_swarm.releases import origins, record, storage, versions
+from tests import manual
+from tests.team import checkouts, notes
+from tests.team.lab import FAST, WEB
+
+SITE = {**WEB, "ports": ["80:80"]}
+BLOG = {**WEB, "ports": ["8080:80"]}
+NOTES = "notes=../compose.yaml"
+REFUSAL = "Application 'notes' cannot be released alone"
+
+
+def make_routed(name, port=80):
+    labels = {f"traefik.http.routers.{name}.rule": f"Host(`{name}.acme.com`)"}
+    return {**WEB, "labels": labels, "expose": [port]}
+
+
+def make_config(content):
+    return {"settings": {"content": content}}
+
+
+def start(lab, web=SITE, blog_web=BLOG, stack="dev", **settings):
+    """Return the checkouts of `notes` and of its sibling `blog`, which are not yet deployed."""
+    ada = lab.start({"web": web}, stacks=[stack])
+    blog = checkouts.Checkout(lab, "ada")
+    blog.folder = ada.folder.parent / "blog"
+    blog.compose({"web": blog_web})
+    blog.code("b1")
+    blog.git("init", "--initial-branch=main")
+    blog.commit()
+    applications = [NOTES, "blog=../../blog/compose.yaml"]
+    ada.set(stack, applications=applications, publicPorts=["auto"], **settings)
+    ada.commit()
+    return ada, blog
+
+
+def read_commits(checkout, stack="dev"):
+    """Return the commit of each application in the running release, and whether it was dirty."""
+    rows = checkout.must(f"releases -s {stack} --json").json
+    (applications,) = [row["applications"] for row in rows if row["running"]]
+    return {name: (one["commit"], one["dirty"]) for name, one in applications.items()}
+
+
+def read_state(checkout, stack="dev"):
+    """Return the inputs and outputs of each resource, by URN."""
+    export = checkout.pulumi(f"stack export -s {stack} --show-secrets").json
+    return {
+        entry["urn"]: (entry.get("inputs"), entry.get("outputs"))
+        for entry in export["deployment"]["resources"]
+        if not entry.get("delete")
+    }
+
+
+def list_changed(before, after):
+    """List the names of the resources that differ between two states."""
+    urns = [urn for urn in before | after if before.get(urn) != after.get(urn)]
+    return {urn.rpartition("::")[2] for urn in urns}
+
+
+def read_outputs(state):
+    return next(state[urn][1] for urn in state if "::pulumi:pulumi:Stack::" in urn)
+
+
+def assert_only_web_changed(before, after, stack="dev"):
+    own = {"notes_web", "notes_web-build", "notes_web-push"}
+    assert list_changed(before, after) == {*own, "swarm-releases", f"notes-{stack}"}
+    old, new = read_outputs(before), read_outputs(after)
+    old_image, new_image = old["images"]["notes_web"], new["images"]["notes_web"]
+    assert old_image != new_image
+    assert json.loads(json.dumps(old).replace(old_image, new_image)) == new
+
+
+def test_the_draft_of_another_application_is_not_published(lab):
+    ada, blog = start(lab)
+    ada.must("up --yes")
+    before = read_state(ada)
+    tasks = lab.tasks("blog_web")
+    ada.code("v2")
+    commit = ada.commit()
+    blog.code("draft")
+    draft = {"renamed": {**WEB, "ports": ["9000:80"]}, "db": notes.DATABASE}
+    blog.compose(draft, volumes=notes.VOLUMES)
+    section = "docs/applications.md#release-one-application"
+    preview, up, releases = (
+        line.partition(" ")[2] for line in manual.list_commands(section)
+    )
+
+    ada.must(preview)
+    ada.must(f"{up} --yes")
+    heads, newest, _first = ada.must(releases).stdout.splitlines()
+
+    assert lab.running() == {"web": "v2", "blog_web": "b1"}
+    assert lab.tasks("blog_web") == tasks
+    assert sorted(ada.builds) == ["b1", "v1", "v2"]
+    assert_only_web_changed(before, read_state(ada))
+    assert heads.split()[3:6] == ["commit", "blog", "notes"]
+    assert newest.split()[4:6] == [blog.git("rev-parse", "HEAD")[:10], commit[:10]]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("stack", ["dev", "prod"])
+def test_a_clone_without_the_sibling_releases_behind_the_proxy(lab, stack):
+    ada, blog = start(
+        lab, make_routed("notes"), stack=stack, sites="true", monitoring="true"
+    )
+    ada.set(stack, notify=["ops@acme.com"])
+    blog.compose(
+        {"web": make_routed("blog"), "db": notes.DATABASE}, volumes=notes.VOLUMES
+    )
+    ada.release("v1", stack)
+    before = read_state(ada, stack)
+    bob = ada.clone("bob")
+    bob.code("typo")
+    assert bob.run(f"up notes -s {stack} --yes").code == 1
+    bob.code("v2")
+    bob.commit()
+
+    bob.must(f"up notes -s {stack} --yes")
+
+    assert bob.builds == ["typo", "v2"]
+    assert_only_web_changed(before, read_state(ada, stack), stack)
+    assert ada.must(f"drift -s {stack}").stdout.startswith("No drift")
+    specs = lab.specs(stack)
+    ada.pull(bob)
+    ada.must(f"up -s {stack} --yes")
+    assert lab.specs(stack) == specs
+    assert notes.list_numbers(ada, stack) == ["2 runs", 1]
+
+
+@pytest.mark.long
+def test_the_failed_release_of_another_application_can_still_be_rolled_back(lab):
+    ada, blog = start(lab, defaultsVersion=1)
+    web = {**BLOG, "configs": ["settings"]}
+    blog.compose({"web": web}, configs=make_config("old"))
+    ada.must("up --yes")
+    blog.code("broken")
+    added = {"image": "redis:8", "deploy": FAST}
+    blog.compose({"web": web, "cache": added}, configs=make_config("new"))
+    assert ada.run("up blog --yes").code != 0
+    before = read_state(ada)
+    ada.code("v2")
+
+    ada.must("up notes --yes")
+
+    assert_only_web_changed(before, read_state(ada))
+    assert notes.list_numbers(ada) == [2, 1]
+    ada.must("rollback --yes")
+    assert (lab.running()["web"], lab.running()["blog_web"]) == ("v1", "broken")
+    ada.must("rollback --application blog --yes")
+    assert lab.running()["blog_web"] == "b1"
+    blog.code("b2")
+    blog.compose({"web": web}, configs=make_config("new"))
+    ada.must("up blog --yes")
+    assert lab.running() == {"web": "v1", "blog_web": "b2"}
+    # The rollback of notes has outlasted the release of blog.
+    ada.must("up --yes")
+    assert lab.running() == {"web": "v1", "blog_web": "b2"}
+
+
+@pytest.mark.long
+def test_applications_that_share_a_network_and_a_config_release_separately(lab):
+    ada, blog = start(lab)
+    mounted = {"configs": ["settings"]}
+    ada.compose({"web": SITE | mounted}, configs=make_config("old"))
+    blog.compose(
+        {"web": BLOG | mounted},
+        networks={"default": {"external": True, "name": "notes_default"}},
+        configs={"settings": {"external": True, "name": "notes_settings"}},
+    )
+    ada.must("up --yes")
+    ada.code("v2")
+    blog.code("b2")
+
+    ada.must("up notes --yes")
+    assert lab.running() == {"web": "v2", "blog_web": "b1"}
+    ada.must("up blog --yes")
+    assert lab.running() == {"web": "v2", "blog_web": "b2"}
+    assert notes.list_numbers(ada) == ["3 runs", 2, 1]
+    ada.must("pulumi preview --expect-no-changes -s dev")
+
+    ada.compose({"web": SITE | mounted}, configs=make_config("new"))
+    assert "its shared networks, configs or secrets differ" in refuse(ada)
+
+
+@pytest.mark.long
+def test_a_failure_that_the_proxy_depends_on_ends_cleanly(lab):
+    web = make_routed("notes")
+    ada, _blog = start(lab, web, sites="true")
+    ada.must("up --yes")
+    ada.code("broken")
+    ada.compose({"web": web, "cache": {"image": "redis:8", "deploy": FAST}})
+    error = kit.ResourceError("The provider refuses this update.")
+
+    with mock.patch.object(service.Service, "preview_update", side_effect=error):
+        refused = ada.run("up notes --yes")
+    failed = ada.run("up notes --yes")
+
+    # A crash of Pulumi exits with 2, and leaves its lock behind.
+    assert (refused.code, failed.code) == (1, 1)
+    assert str(error) in refused.text
+    state = read_state(ada)
+    (outputs,) = [state[urn][1] for urn in state if storage.TYPE in urn]
+    data = json.loads(outputs["data"]["plaintext"])
+    assert storage.decode({"data": data}).failed == ["notes_web"]
+
+
+def refuse(checkout):
+    """Return the output of an `up notes` that must be refused without any change."""
+    before = read_state(checkout)
+    result = checkout.run("up notes --yes")
+    text = " ".join(result.text.split())
+    assert result.code != 0
+    assert REFUSAL in text
+    assert list_changed(before, read_state(checkout)) == set()
+    return text
+
+
+@pytest.mark.long
+def test_changes_to_shared_resources_need_a_full_update(lab):
+    web = make_routed("notes")
+    ada, _blog = start(lab, web, sites="true")
+    ada.must("up --yes")
+
+    ada.set("dev", workers=1)
+    assert "settings differ from the last full update: hosts" in refuse(ada)
+    ada.git("restore", ".")
+    ada.compose({"web": make_routed("other")})
+    assert "its routes differ" in refuse(ada)
+    ada.compose({"web": make_routed("notes", port=81)})
+    assert "its routes differ" in refuse(ada)
+    ada.compose({"web": web, "db": notes.DATABASE}, volumes=notes.VOLUMES)
+    assert "its mounts differ" in refuse(ada)
+    ada.compose({"renamed": web})
+    assert "only a full update can remove notes_web" in refuse(ada)
+    ada.compose({"web": {**web, "ports": ["81:80"]}})
+    assert "its published ports differ" in refuse(ada)
+
+    ada.must("up --yes")
+    ada.code("v2")
+    ada.must("up notes --yes")
+    assert lab.running()["web"] == "v2"
+
+
+@pytest.mark.long
+def test_one_of_several_clusters_can_be_chosen(lab):
+    ada, _blog = start(lab)
+    program = """
+from azure_swarm import AccessOptions, Cluster, transformations
+
+transformations.add_tags({})
+access = AccessOptions(operator_networks=("203.0.113.0/24",))
+for name in ("east", "west"):
+    Cluster(name, {"access_options": access, "applications": {"notes": "../compose.yaml"}})
+"""
+    ada.write("deploy/__main__.py", program)
+    ada.release("v1")
+    ada.code("v2")
+
+    ada.must("up notes --cluster east --yes")
+    assert notes.list_numbers(ada, "dev --cluster east") == ["2 runs", 1]
+    assert notes.list_numbers(ada, "dev --cluster west") == ["1 runs"]
+    ada.must("up notes --yes")
+    assert notes.list_numbers(ada, "dev --cluster west") == ["2 runs", 1]
+
+
+@pytest.mark.long
+def test_a_promoted_stack_keeps_its_images_and_commits(lab):
+    ada, blog = start(lab)
+    ada.must("pulumi stack init prod")
+    ada.set("prod", applications=[NOTES, "blog=../../blog/compose.yaml"])
+    ada.release("v1")
+    blog.code("draft")
+    ada.code("v2")
+    ada.must("up notes --yes")
+    ada.must("promote --from dev -s prod --yes")
+    ada.compose({"web": {**SITE, "environment": {"MODE": "new"}}})
+    ada.code("v3")
+    ada.commit()
+
+    ada.must("up notes -s prod --yes")
+
+    assert lab.running("prod") == {"web": "v2", "blog_web": "b1"}
+    assert notes.list_numbers(ada, "prod") == ["2 runs", 1]
+    assert read_commits(ada, "prod") == read_commits(ada)
+
+
+def test_only_a_completely_deployed_application_can_be_chosen(fast_lab):
+    ada, blog = start(fast_lab)
+    assert "(deployed applications: none)" in ada.run("up notes --yes").last
+    ada.must("up --yes")
+    assert "(deployed applications: blog, notes)" in ada.run("preview note").last
+    assert "cannot be limited to notes" in ada.run("up notes --build --yes").last
+
+    ada.compose({"web": {**WEB, "ports": ["81:80"]}})
+    blog.code("typo")
+    assert ada.run("up --yes").code != 0
+    assert "The last full update failed" in refuse(ada)
+
+
+def test_a_release_records_the_commit_of_a_sibling_repository(fast_lab):
+    ada, blog = start(fast_lab)
+    commit = blog.commit()
+    blog.code("draft")
+
+    result = ada.must("up --yes")
+
+    own = ada.git("rev-parse", "HEAD")
+    assert f"commit {own[:10]}-dirty (blog at {commit[:10]}-dirty)." in result.text
+    assert read_commits(ada) == {"notes": (own, False), "blog": (commit, True)}
+    assert ada.must("releases --json").json[0]["dirty"]
+    assert "does not contain" not in ada.must("preview").text
+    blog.git("reset", "--hard", "HEAD~")
+    warning = f"application 'blog' does not contain commit {commit[:10]}"
+    assert warning in ada.must("preview").text
+
+
+def test_a_record_without_the_commits_of_applications_opens():
+    stored = record.Record()
+    stored.add(origins.Origin(commit="abc"), {"notes_web": versions.Version("nginx")})
+    data = json.loads(storage.encode(stored, str)["data"])
+    del data["baseline"], data["checkouts"], data["released_alone"]
+    del data["releases"][0]["applications"]
+
+    opened = storage.decode({"format": 4, "data": json.dumps(data)})
+
+    assert opened == stored
+    assert opened.releases[0].get_origin("notes").commit == "abc"
+
+
+def test_another_repository_proposes_a_digest(fast_lab, tmp_path):
+    section = "docs/applications.md#deploy-an-application-from-another-repository"
+    image = "registry.example.org/blog"
+    files = {"blog/compose.yaml": f"services:\n  web:\n    image: {image}:1\n"}
+    ada = fast_lab.start({"web": WEB}, files)
+    ada.set("dev", applications=[NOTES, "blog=../blog/compose.yaml"])
+    ada.release("v1")
+    tasks = fast_lab.tasks("notes_web")
+    digest = fast_lab.registries.find_digest(f"{image}:2")
+    # GitHub is not available, so the test merges the pushed branch itself.
+    (tmp_path / "bin/gh").symlink_to(shutil.which("true"))
+    identity = tmp_path / "gitconfig"
+    identity.write_text("[user]\nname = CI\nemail = ci@example.org\n")
+    variables = {
+        "DIGEST": digest,
+        "PLATFORM": ada.folder,
+        "GIT_CONFIG_GLOBAL": identity,
+    }
+
+    script = ["sh", "-c", manual.read_code(section)]
+    subprocess.run(script, cwd=tmp_path, env=os.environ | variables, check=True)
+    ada.git("merge", f"blog-{digest.removeprefix('sha256:')}")
+    ada.must("up --yes")
+
+    assert (
+        ada.must("releases --json").json[0]["images"]["blog_web"] == f"{image}@{digest}"
+    )
+    assert fast_lab.tasks("notes_web") == tasks
