@@ -7,13 +7,13 @@ from collections.abc import Sequence
 import pulumi
 import pulumi_azure_native as azure_native
 
-from azure_swarm.arm import offers
+from azure_swarm.arm import quotas
 from azure_swarm.components.azure import resources
 
 _PLAN = "_plan"
 
 
-def note_plan(machine: pulumi.CustomResource, plan: offers.Machine) -> None:
+def note_plan(machine: pulumi.CustomResource, plan: quotas.Machine) -> None:
     """Record a VM's planned size and zone, because its outputs are unknown in a preview."""
     vars(machine)[_PLAN] = plan
 
@@ -45,11 +45,11 @@ async def _ask_and_warn(
 ) -> None:
     default = os.environ.get("ARM_SUBSCRIPTION_ID", "")
     subscription = azure_native.config.subscription_id or default
-    answer: asyncio.Task[offers.Offers | None] | None = None
+    answer: asyncio.Task[quotas.Offers | None] | None = None
     # Check the resource group first: Pulumi previews it earliest, and if it is new, so are all VMs.
     for resource in (place.group, *machines):
         if answer is None and not await resource.id.is_known():
-            answer = asyncio.create_task(offers.ask(place.location, subscription))
+            answer = asyncio.create_task(quotas.ask(place.location, subscription))
     found = await answer if answer else None
     if found is None:
         return

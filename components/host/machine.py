@@ -15,7 +15,7 @@ import pulumi_azure_native.compute as compute
 import pulumi_azure_native.network as azure_network
 
 from azure_swarm import boot, custom_data, ssh
-from azure_swarm.arm import images, offers, sizes
+from azure_swarm.arm import images, quotas, sizes
 from azure_swarm.components import inputs, options, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import capacity, present
@@ -251,7 +251,7 @@ def create_machine(
     )
 
     trusted = machine.image.trusted_launch
-    plan = offers.Machine(machine.name, machine.size, machine.zone, trusted)
+    plan = quotas.Machine(machine.name, machine.size, machine.zone, trusted)
     capacity.note_plan(virtual_machine, plan)
 
     for host in present.list_hosts(machine.name):

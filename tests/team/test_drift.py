@@ -8,7 +8,7 @@ import re
 
 import pytest
 
-from azure_swarm.engine_api import Service, judgement
+from azure_swarm.engine_api import Service, rollout_status
 from azure_swarm.operate.health import inspection
 from azure_swarm.providers.swarm.transport import image_registry
 from azure_swarm.sandbox import rights, store
@@ -77,7 +77,7 @@ def finish_update(lab, stack):
             while True:
                 await asyncio.sleep(1)
                 services = await engine.request("GET", "/services")
-                if "updating" not in map(judgement.get_update_state, services):
+                if "updating" not in map(rollout_status.get_update_state, services):
                     return
 
     lab.wait_for(wait())

@@ -15,7 +15,7 @@ from azure_swarm import operate
 from azure_swarm.cli import commands, main
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.stack import pulumi_cli
-from azure_swarm.providers.swarm.transport import absence
+from azure_swarm.providers.swarm.transport import manager_errors
 from tests import checkout, command_line
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.commands.test_commands import make_pulumi
@@ -292,7 +292,7 @@ def test_the_value_of_a_variable_may_begin_with_a_dash(capsys):
 )
 def test_a_swarm_that_sleeps_is_no_lost_one(stopped, sentence, monkeypatch, capsys):
     def run(*_arguments, **_options):
-        raise absence.NoManager("No manager answers.")
+        raise manager_errors.NoManager("No manager answers.")
 
     monkeypatch.setattr(commands.load("logs"), "run", run)
     monkeypatch.setattr(pulumi_cli, "Cli", lambda *_: test_power.make_stack())

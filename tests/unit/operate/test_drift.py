@@ -2,7 +2,7 @@
 
 import pytest
 
-from azure_swarm.arm import doors
+from azure_swarm.arm import temporary_rules
 from azure_swarm.operate.deployment import drift
 
 URN = "urn:pulumi:prod::notes::any::it"
@@ -36,13 +36,13 @@ def read_changes(token, old, new, paths):
         ),
         # azure-native does not quote a key that contains dots.
         (
-            doors.REGISTRY,
+            temporary_rules.REGISTRY,
             {"tags": {}},
             {"tags": {"swarm-admit-20.1.2.3-run": ""}},
             ["tags.swarm-admit-20.1.2.3-run"],
         ),
         (
-            doors.GROUP,
+            temporary_rules.GROUP,
             {"securityRules": [{"name": "a"}, {"name": "b"}]},
             {"securityRules": [{"name": "b"}, {"name": "a"}]},
             ["securityRules[0].name", "securityRules[1].name"],
@@ -65,7 +65,7 @@ def test_a_temporary_rule_does_not_hide_the_deleted_rule_whose_position_it_takes
     old = {"securityRules": [{"name": "ssh"}]}
     new = {"securityRules": [{"name": "azure-swarm-admit-20.1.2.3-run"}]}
 
-    changes = read_changes(doors.GROUP, old, new, ["securityRules[0].name"])
+    changes = read_changes(temporary_rules.GROUP, old, new, ["securityRules[0].name"])
 
     assert changes == [{"securityRules.ssh": "removed"}]
 
