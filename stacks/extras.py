@@ -122,7 +122,10 @@ def _make_vault_id(schedule: sdk.BackupSchedule) -> pulumi.Output[str]:
 
 
 def _create_outage_alerts(settings: Settings, deployed: cluster.Cluster) -> None:
-    """Create the tests of `availability_urls` and, from defaults version 2, the other alerts."""
+    """Create Azure Monitor alerts for `availability_urls`.
+
+    From `defaultsVersion` 2, also create alerts for the hosts and the load balancer.
+    """
     args: outages.OutageAlertsArgs = {
         "network": deployed.network,
         "backup_options": settings.backups,

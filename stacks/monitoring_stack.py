@@ -30,7 +30,7 @@ _TIMING = {
 
 
 def create(settings: Settings, deployed: cluster.Cluster) -> compose_stack.ComposeStack:
-    """Create the application, and warn if an upgrade changes its services in the previous state."""
+    """Declare the `monitoring` application, and warn if an azure-swarm upgrade restarts it."""
     model = _read_monitoring(deployed).model
     _explain_upgrade(model)
     args: compose_stack.ComposeStackArgs = {
@@ -45,7 +45,7 @@ def create(settings: Settings, deployed: cluster.Cluster) -> compose_stack.Compo
 
 
 def _explain_upgrade(model: compose.StackSpec) -> None:
-    """Warn if the deployed services have another revision than the files."""
+    """Warn if the monitoring services restart because azure-swarm ships a new revision of them."""
     wanted = model.services.get("prometheus", {}).get("Labels", {}).get(_REVISION)
     for spec in present.list_specs(f"{MONITORING}_prometheus"):
         if wanted in _CAUSES and spec.get("Labels", {}).get(_REVISION) != wanted:

@@ -70,7 +70,11 @@ async def _warn_of_unwatched(
     given: values.ProgramValues,
     declared: list[pulumi.Resource],
 ) -> None:
-    """Warn of Azure resources that provide values, but were declared before `stacks.prepare`."""
+    """Warn of Azure resources that miss the stack's tags and destroy protection.
+
+    These resources were declared before `stacks.prepare`. Only those that supply a compose
+    variable or secret are found.
+    """
     sources = await pulumi.Output.all(*given.list_outputs().values()).resources()
     names = [
         resource.pulumi_resource_name

@@ -17,14 +17,14 @@ REQUEST = "azure-swarm-cli:readValues"
 
 @dataclasses.dataclass(frozen=True)
 class ProgramValues:
-    """The arguments of `stacks.main`."""
+    """The compose variables and secrets that a Pulumi program passes to `stacks.main`."""
 
     variables: "secret_values.Variables" = dataclasses.field(default_factory=dict)
     secrets: Mapping[str, pulumi.Input[str]] = dataclasses.field(default_factory=dict)
 
     @property
     def plain_variables(self) -> dict[str, str | int]:
-        """The variables that are not outputs."""
+        """The compose variables whose values are literals rather than a `pulumi.Output`."""
         return {
             name: value
             for name, value in self.variables.items()
@@ -33,7 +33,7 @@ class ProgramValues:
 
     @property
     def plain_secrets(self) -> dict[str, str]:
-        """The secrets that are not outputs."""
+        """The compose secrets whose values are literal strings rather than a `pulumi.Output`."""
         return {
             name: value
             for name, value in self.secrets.items()
@@ -41,7 +41,7 @@ class ProgramValues:
         }
 
     def list_outputs(self) -> dict[str, pulumi.Output[Any]]:
-        """List the values that are outputs, by a key such as `variables.DB_HOST`."""
+        """Return the `pulumi.Output` variables and secrets, by keys such as `variables.DB_HOST`."""
         return {
             f"{setting}.{name}": value
             for setting, entries in vars(self).items()
@@ -50,7 +50,7 @@ class ProgramValues:
         }
 
     def add_to(self, args: "cluster.ClusterArgs") -> None:
-        """Add the values to a cluster's arguments, and warn of each overridden setting."""
+        """Merge these variables and secrets into a cluster's arguments, and warn of overrides."""
         variables = args.get("variables", {})
         secrets = args.get("secrets", {})
         _warn_of_overridden("variables", variables, self.variables)
@@ -60,14 +60,17 @@ class ProgramValues:
 
 
 class Stopped(BaseException):
-    """Ends a program whose values a command has requested. Like `SystemExit`, it is no error."""
+    """Stops a Pulumi program at `stacks.main`, and carries its variables and secrets to the CLI.
+
+    Like `SystemExit`, this exception does not indicate an error.
+    """
 
     def __init__(self, values: ProgramValues) -> None:
         self.values = values
 
 
 def stop_if_requested(values: ProgramValues) -> None:
-    """Raise `Stopped` if a command runs the program only to read its values."""
+    """Raise `Stopped` if the CLI runs the Pulumi program only to read its variables and secrets."""
     if pulumi.runtime.get_config(REQUEST):
         raise Stopped(values)
 

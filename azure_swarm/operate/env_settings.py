@@ -16,12 +16,12 @@ _MAXIMUM_BYTES = 45_000
 
 
 def read(stack: Stack) -> env_sources.StoredFiles:
-    """Decrypt the env files of a stack. Raise a `ToolError`."""
+    """Decrypt the env files in a stack's settings, or raise a `ToolError`."""
     return decode(stack, stack.pulumi.read("config", "--show-secrets", "--json") or {})
 
 
 def read_if_set(stack: Stack) -> env_sources.StoredFiles:
-    """Like `read`, but do not start Pulumi for a stack without the setting."""
+    """Decrypt a stack's env files, but do not start Pulumi if `envFiles` is not set."""
     # The sandbox has its secrets in its own copy of the stack's file.
     file = stack.cloud.find_settings_file(stack.name)
     is_in_file = file.exists() and env_sources.SETTING.encode() in file.read_bytes()
@@ -31,7 +31,7 @@ def read_if_set(stack: Stack) -> env_sources.StoredFiles:
 
 
 def decode(stack: Stack, config: Mapping[str, Any]) -> env_sources.StoredFiles:
-    """Return the env files in the output of `pulumi config`. Raise a `ToolError`."""
+    """Parse the env files in the output of `pulumi config`, or raise a `ToolError`."""
     key = f"{stack.project.name}:{env_sources.SETTING}"
     setting = config.get(key, {}).get("objectValue") or {}
     for path, value in setting.items():
@@ -48,7 +48,7 @@ def write(
     stored: env_sources.StoredFiles,
     changes: Mapping[pathlib.Path, bytes],
 ) -> None:
-    """Encrypt new contents into the stack's settings, after checking all of them."""
+    """Validate changed env files, and then store them encrypted in the stack's settings."""
     changed = env_sources.StoredFiles()
     changed.contents = {**stored.contents, **changes}
     size = sum(map(len, changed.contents.values()))
@@ -68,7 +68,7 @@ def write(
 
 
 def list_uses(stack: Stack, stored: env_sources.StoredFiles) -> list[env_sources.Use]:
-    """List how a stack's compose files use env files. Raise a `ComposeError`."""
+    """List each use of an env file by a stack's compose files, or raise a `ComposeError`."""
     # Imported here because every command would wait for Pulumi's SDK.
     from azure_swarm.operate import program_values
 

@@ -1,4 +1,8 @@
-"""Reads the arguments of `stacks.main` for commands that load the compose files themselves."""
+"""Finds the compose variables and secrets that a project's `__main__.py` sets in code.
+
+The Pulumi program passes them to `stacks.main`. CLI commands that read the compose files
+outside a Pulumi run need the same values.
+"""
 
 import ast
 import pathlib
@@ -18,9 +22,10 @@ def read(
     stack: str,
     settings: Mapping[str, Any],
 ) -> values.ProgramValues:
-    """Run a project's program against mocks up to `stacks.main`, and return the arguments.
+    """Return the compose variables and secrets that a Pulumi program passes to `stacks.main`.
 
-    Outputs among them never resolve. Raise a `ToolError` if the program fails.
+    The program runs against mocks and stops at that call, so values that are Pulumi outputs
+    never resolve. Raise a `ToolError` if the program fails.
     """
     try:
         if _passes_values(folder / "__main__.py"):
@@ -41,7 +46,10 @@ def add_to_settings(
     stack: str,
     settings: Mapping[str, Any],
 ) -> dict[str, Any]:
-    """Return a stack's settings with the program's values, and an invented text for each output."""
+    """Merge the variables and secrets that `__main__.py` sets into a copy of a stack's settings.
+
+    A placeholder replaces each value that is a Pulumi output.
+    """
     merged = dict(settings)
     for setting, entries in vars(read(folder, stack, settings)).items():
         for name, value in entries.items():

@@ -1,4 +1,4 @@
-"""The release record, which the program and the commands share (docs/adr/releases.md).
+"""The history of releases and rollbacks, shared by the Pulumi program and the CLI.
 
-Open record.py first. Nothing here imports Pulumi.
+Start with record.py and docs/adr/releases.md. Nothing here imports Pulumi.
 """

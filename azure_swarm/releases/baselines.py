@@ -1,6 +1,7 @@
-"""The facts that a cluster's shared resources were deployed for (docs/adr/releases.md).
+"""Records the inputs of a cluster's shared resources, such as its hosts and load balancer.
 
-`up APPLICATION` does not update those resources, so it requires that these facts still hold.
+An `up` of the whole stack (a full update) stores these inputs as the baseline. `up APPLICATION`
+does not update shared resources, so it requires unchanged inputs (docs/adr/releases.md).
 """
 
 import dataclasses
@@ -12,7 +13,7 @@ Hashes = Mapping[str, str]
 
 @dataclasses.dataclass(frozen=True)
 class Baseline:
-    """The settings and the applications' requirements in the last full update."""
+    """The settings, ports, routes and other inputs of shared resources at the last full `up`."""
 
     settings: Hashes
     requirements: Mapping[str, Hashes]
@@ -29,7 +30,11 @@ class Baseline:
     """The forwarded UDP ports, keyed by service name."""
 
     def keep_unaffected(self, failed: "Baseline") -> "Baseline | None":
-        """Return the part of this baseline that still holds after a failed full update."""
+        """Return a copy without the applications whose requirements a failed `up` tried to change.
+
+        Return None if that `up` also changed the settings, or which services depend on another
+        application.
+        """
         if self.settings != failed.settings or self.dependents != failed.dependents:
             return None
         requirements = {

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 @dataclasses.dataclass(frozen=True)
 class Origin:
-    """Where a release comes from. Unknown fields are empty."""
+    """The time, git commit and author of a release. Unknown fields are empty."""
 
     time: str = ""
     """In the notation of Pulumi's history, so two times can be compared as text."""
@@ -26,7 +26,7 @@ class Origin:
 
 
 def read_checkout(folder: pathlib.Path) -> Origin:
-    """Return the origin of a deployment that starts now, from the checkout in a folder."""
+    """Return the current time and user, and the commit of the git checkout in a folder."""
     # On GitHub's runners, git has no user.
     person = os.environ.get("GITHUB_ACTOR") or _ask_git(folder, "config", "user.name")
     return Origin(
@@ -40,7 +40,8 @@ def read_checkout(folder: pathlib.Path) -> Origin:
 def read_application(paths: Sequence[pathlib.Path]) -> Origin:
     """Return the commit of an application, given its folder and then its other source paths.
 
-    Only uncommitted changes in these paths make it dirty. They may be in several repositories.
+    The commit is marked dirty only if these paths have uncommitted changes. The paths may be in
+    several repositories.
     """
     folder, *others = paths
     outside = {path for path in others if not path.is_relative_to(folder)}

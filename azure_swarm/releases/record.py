@@ -17,7 +17,7 @@ _KEPT = 30
 
 @dataclasses.dataclass(frozen=True)
 class Release:
-    """The services as a successful update has left them."""
+    """A numbered snapshot of the services' images and configuration after a successful update."""
 
     number: int
     origin: origins.Origin
@@ -48,7 +48,7 @@ class Release:
 
 @dataclasses.dataclass(frozen=True)
 class Hold:
-    """The rollback of one service, which later updates keep."""
+    """A record that keeps a service rolled back in later updates, until its source changes."""
 
     release: int
     target: versions.Version
@@ -56,10 +56,10 @@ class Hold:
     """The versions that were rolled back."""
 
     def applies_to(self, wanted: versions.Version) -> bool:
-        """True if a checkout still asks for a version that was rolled back.
+        """True if the project's files would deploy a version that was rolled back.
 
-        That means the same image source, and the same values in all restored parts. An
-        empty source means that the checkout does not choose the image.
+        Such a version has the same image source, and the same values in all spec fields that
+        the rollback restored. An empty source means that the files do not choose the image.
         """
         for rejected in self.rejected:
             restored = self.target.list_restorable(rejected)
@@ -71,7 +71,10 @@ class Hold:
         return False
 
     def list_parts(self, wanted: versions.Version) -> versions.Parts:
-        """Return the restored values for the parts in which a checkout has rejected ones."""
+        """Return the restored commands, variables and configs that override the compose files.
+
+        A value that the user has edited since the rollback is not overridden.
+        """
         parts = {}
         for rejected in self.rejected:
             edited = wanted.list_changes(rejected)
@@ -83,7 +86,7 @@ class Hold:
 
 @dataclasses.dataclass(frozen=True)
 class Promotion:
-    """A release of another stack, whose images run in place of builds."""
+    """A release of another stack, whose images this stack deploys instead of building its own."""
 
     stack: str
     release: int
@@ -104,7 +107,7 @@ class Promotion:
 
 @dataclasses.dataclass
 class Record:
-    """The single authority on what a cluster should run."""
+    """A cluster's releases, rollbacks and promotion, which determine what it should run."""
 
     releases: list[Release] = dataclasses.field(default_factory=list)
     """The oldest release comes first."""
@@ -178,7 +181,7 @@ class Record:
         ]
 
     def find_source(self, name: str, image: str) -> str:
-        """Return the source that was recorded for an image of a service, if any."""
+        """Return the build hash, digest or tag that a service's image came from, if recorded."""
         history = [release.services for release in reversed(self.releases)]
         for services in (self.unreleased, self.services, *history):
             version = services.get(name)
@@ -222,7 +225,7 @@ class Record:
             self.rolled_back.pop(application, None)
 
     def _forget_failure(self, application: str) -> None:
-        """Forget an application's failed update, and a rollback that has only undone it."""
+        """Clear an application's failed update, and any rollback that only undid that update."""
         failed = [name for name in self.failed if get_application(name) == application]
         # Other applications may have been released since the failure.
         last_change = self.find_last_change(application) if failed else None
@@ -241,7 +244,7 @@ class Record:
         release: Release,
         also_rejected: Sequence[versions.Version] = (),
     ) -> None:
-        """Note that a service returns to a release, and hold it there."""
+        """Record a service's rollback to a release, so that later updates do not undo it."""
         target = release.services[name]
         candidates = [running, self.services.get(name, running), *also_rejected]
         if earlier := self.holds.pop(name, None):

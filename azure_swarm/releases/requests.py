@@ -17,7 +17,7 @@ _VARIABLE = "AZURE_SWARM_REQUEST"
 
 @dataclasses.dataclass(frozen=True)
 class Request:
-    """The options of one deployment. Plain `pulumi up` has the defaults."""
+    """The command-line options of one deployment. A plain `pulumi up` uses the defaults."""
 
     keep_images: bool = False
     """Keep the running images, and build nothing."""
@@ -34,17 +34,17 @@ class Request:
     """The only application to deploy; empty to deploy the whole stack."""
 
     def covers(self, swarm: str) -> bool:
-        """True unless the request is for another cluster than this `SwarmCluster`."""
+        """True if these options apply to the `SwarmCluster` with the given name."""
         return not self.cluster or swarm in (self.cluster, f"{self.cluster}-swarm")
 
     def skips(self, swarm: str, application: str) -> bool:
-        """True if this deployment leaves an application of a `SwarmCluster` as it runs."""
+        """True if this deployment is limited to another application, or to another cluster's."""
         is_chosen = application == self.application and self.covers(swarm)
         return bool(self.application) and not is_chosen
 
     @contextlib.contextmanager
     def publish(self) -> Iterator[None]:
-        """Pass the request to the processes that start within the block."""
+        """Pass these options to child processes in an environment variable, within the block."""
         os.environ[_VARIABLE] = json.dumps(dataclasses.asdict(self))
         try:
             yield
@@ -53,7 +53,7 @@ class Request:
 
 
 def read() -> Request:
-    """Return the request of the command that has started this process."""
+    """Return the deployment options that the CLI passed to this process in its environment."""
     fields = json.loads(os.environ.get(_VARIABLE) or "{}")
     if fields.get("promotion"):
         fields["promotion"] = storage.make_promotion(fields["promotion"])

@@ -34,7 +34,7 @@ def make_config_name(parent: str, content: Mapping[str, Any]) -> str:
 
 
 def encode(source: record.Record, make_secret: Callable[[str], Any]) -> dict[str, Any]:
-    """Return a record as outputs."""
+    """Serialize the release record as Pulumi outputs, with its contents in one secret."""
     stored_versions = {}
     stored_values = {}
 
@@ -60,7 +60,7 @@ def encode(source: record.Record, make_secret: Callable[[str], Any]) -> dict[str
 
 
 def require_known_format(outputs: Mapping[str, Any]) -> None:
-    """Raise a `FormatError` that names the version to install."""
+    """If the release record's format is unknown, raise a `FormatError` with upgrade advice."""
     found = int(outputs.get("format", FORMAT))
     if found != FORMAT:
         raise FormatError(
@@ -72,7 +72,10 @@ def require_known_format(outputs: Mapping[str, Any]) -> None:
 
 
 def decode(outputs: Mapping[str, Any]) -> record.Record:
-    """Return the record in decrypted outputs, or an empty one. Raise a `FormatError`."""
+    """Parse the release record from decrypted Pulumi outputs; it is empty if they have none.
+
+    Raise a `FormatError` if its format is unknown.
+    """
     require_known_format(outputs)
     if "data" not in outputs:
         return record.Record()

@@ -1,6 +1,7 @@
-"""The version of one service: its image, and the parts of its spec.
+"""Describes, compares and restores a service's image and configuration.
 
-A part has a name that messages can show, such as `command`, `variable DEBUG` or `mounts`.
+A service spec is split into parts: fields or groups of fields that are compared separately.
+Each part has a name that messages can show, such as `command`, `variable DEBUG` or `mounts`.
 """
 
 import collections
@@ -48,7 +49,7 @@ _HASH_DIGITS = 16
 
 @dataclasses.dataclass(frozen=True)
 class Version:
-    """One version of a service. Releases of format 3 have only the image."""
+    """A service's image and configuration. Records in storage format 3 have only the image."""
 
     image: str
     source: str = ""
@@ -63,7 +64,7 @@ class Version:
     """The parts that a rollback can restore. Parts with secret values are left out."""
 
     def is_same(self, other: "Version") -> bool:
-        """True if two versions have the same image and the same parts."""
+        """True if two versions have the same image, and no recorded spec field differs."""
         return is_same_image(self.image, other.image) and not self.list_changes(other)
 
     def differs_from(self, target: "Version") -> bool:
@@ -71,18 +72,21 @@ class Version:
         return not self.is_same(self.roll_back(target))
 
     def has_source(self, source: str) -> bool:
-        """True if a source is that of this image, or names the image by its digest."""
+        """True if this version's image came from the given build hash, tag or digest."""
         digest = self.image.partition("@")[2]
         tag = self.source.partition("@")[0]
         known = {*self.source.split(), tag, digest, f"{tag}@{digest}"}
         return not known.isdisjoint(source.split())
 
     def has_content(self, source: str) -> bool:
-        """Like `has_source`, but every file of a build context must be the same."""
+        """True if this version's image came from an identical build context or image reference.
+
+        Unlike `has_source`, this also compares untracked files, compose files and stack files.
+        """
         return self.source.partition(" ")[0] == source.partition(" ")[0]
 
     def list_changes(self, other: "Version") -> list[str]:
-        """List the parts that differ, if both versions have recorded their parts."""
+        """List the spec fields that differ; empty if either version has only its image recorded."""
         if not self.hashes or not other.hashes:
             return []
         parts = sorted({*self.hashes, *other.hashes})
@@ -91,11 +95,14 @@ class Version:
         ]
 
     def can_restore(self, part: str) -> bool:
-        """True if the value of a part was recorded, or if the part is absent."""
+        """True if a rollback can restore a spec field: its value was recorded, or it was unset."""
         return part in self.values or part not in self.hashes
 
     def list_restorable(self, other: "Version") -> Parts:
-        """Return the parts that a rollback from another version to this one sets."""
+        """Return the commands, variables and configs to set when rolling back to this version.
+
+        Only values that differ in the `other` version are included. None means removal.
+        """
         return {
             part: self.values.get(part)
             for part in self.list_changes(other)
@@ -103,7 +110,10 @@ class Version:
         }
 
     def roll_back(self, target: "Version") -> "Version":
-        """Return the version that a rollback from this version to a target leaves."""
+        """Return the version that results from rolling this version back to a target.
+
+        Spec fields that cannot be restored, such as mounts, keep their current values.
+        """
         parts = target.list_restorable(self)
         hashes = {part: target.hashes.get(part) for part in parts}
         return dataclasses.replace(
@@ -124,7 +134,10 @@ def make_version(
     configs: Configs,
     secret_parts: Collection[str],
 ) -> Version:
-    """Return the version of a ServiceSpec, without a source."""
+    """Summarize a ServiceSpec as its image, its fields' hashes, and the values for a rollback.
+
+    Values that `secret_parts` names are not stored. The image's `source` is left empty.
+    """
     spec = _normalize(spec)
     parts = _normalize(_split(spec, configs))
     restorable = {}
@@ -167,7 +180,7 @@ def make_hash(value: Any) -> str:
 
 
 def list_contents(parts: Parts) -> list[Mapping[str, Any]]:
-    """List the contents of the configs among some parts."""
+    """List the contents of the swarm configs among the values that a rollback restores."""
     configs = [parts[part] for part in parts if part.startswith(_CONFIG)]
     return [config["content"] for config in configs if config]
 
@@ -177,7 +190,7 @@ def replace_parts(
     parts: Parts,
     identify: Callable[[Mapping[str, Any]], Mapping[str, Any]],
 ) -> dict[str, Any]:
-    """Return a ServiceSpec with other values for some parts.
+    """Return a copy of a ServiceSpec with the given commands, variables and configs replaced.
 
     `identify` returns the ConfigID and ConfigName of the config with a given content.
     """
@@ -197,7 +210,7 @@ def replace_parts(
 
 
 def replace_image(spec: ApiObject, image: str) -> dict[str, Any]:
-    """Return a ServiceSpec with another image, also in the variable that has its digest."""
+    """Return a copy of a ServiceSpec with a new image, updating its `IMAGE_DIGEST` variable."""
     service = Service(spec)
     container = {**service.container, "Image": image}
     old = make_digest_variable(service.image)
@@ -210,12 +223,12 @@ def replace_image(spec: ApiObject, image: str) -> dict[str, Any]:
 
 
 def make_digest_variable(image: str) -> str:
-    """Return the variable that replaces `PINNED_DIGEST` for an image."""
+    """Return the environment entry `IMAGE_DIGEST=<digest>` for an image."""
     return f"IMAGE_DIGEST={image.partition('@')[2]}"
 
 
 def _split(spec: ApiObject, configs: Configs) -> dict[str, Any]:
-    """Return the commands, variables and configs of a ServiceSpec as parts."""
+    """Return a ServiceSpec's commands, variables and configs, by names such as `variable DEBUG`."""
     service = Service(spec)
     parts = {
         part: service.container.get(key) or None for key, part in _COMMANDS.items()
@@ -247,7 +260,7 @@ def _drop_absent(entries: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _normalize(value: Any) -> Any:
-    """Return a copy of a value with integers, which Pulumi passes as floats."""
+    """Return a copy with whole floats converted to integers, which Pulumi passes as floats."""
     if isinstance(value, Mapping):
         return {key: _normalize(item) for key, item in value.items()}
     if isinstance(value, list | tuple):

@@ -64,7 +64,7 @@ class Applications:
         return paths
 
     def collect_mounts(self) -> dict[str, Any]:
-        """Return the input `mounts` of a `SwarmCluster`."""
+        """Return the mounts by service name, for the `mounts` input of `SwarmCluster`."""
         by_service = {}
         for model in self.models.values():
             for spec in model.services.values():

@@ -1,4 +1,4 @@
-"""Identifies the source code in a build context, which decides when a rollback ends."""
+"""Hashes the source code in a build context. A service stays rolled back until it changes."""
 
 import os
 import pathlib
@@ -17,10 +17,11 @@ def identify(
     args: container_image.ContainerImageArgs,
     compose_files: Sequence[pathlib.Path],
 ) -> str:
-    """Return the `Version.source` of a build, and warn if it depends on this machine.
+    """Return the hashes of an image's whole build context and of its source code alone.
 
     Untracked files, compose files and stack files are not source code: they change in
-    deployments that do not fix a bad release.
+    deployments that do not fix a bad release. Without such files, there is only one hash. On
+    Azure, warn about untracked files, which make the image depend on this machine.
     """
     name = image.pulumi_resource_name
     context = pathlib.Path(args["context"]).resolve()

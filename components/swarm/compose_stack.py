@@ -471,7 +471,10 @@ class ComposeStack(pulumi.ComponentResource):
         )
 
     def _describe_running(self) -> None:
-        """Set the attributes from the previous state, and leave the component's outputs alone."""
+        """Read the images and ports of an application that this `up` skips from the Pulumi state.
+
+        The component's stored outputs do not change.
+        """
         self.services = {}
         self.ids = {}
         self.object_names = {}
@@ -485,7 +488,10 @@ class ComposeStack(pulumi.ComponentResource):
                     self.ports.append((service.name, int(number)))
 
     def _use_running_objects(self) -> None:
-        """Keep the external objects that the services use, since their owners are skipped."""
+        """Look up the services' `external` networks, configs and secrets in the previous state.
+
+        `up APPLICATION` skips the other applications, which would otherwise supply their IDs.
+        """
         external = list_external(self._args["model"])
         update = self._cluster.update
         used = running_applications.list_used_objects(self._name)

@@ -28,7 +28,7 @@ def apply_variables(project: compose.Project, rules: defaults.Defaults) -> None:
 
 
 def report_unread(project: compose.Project) -> None:
-    """Name the local files that differ from the stack's, since an edit has no effect."""
+    """Report local env files that are ignored because the stack stores a different copy."""
     stored = project.options.stored
     for file in sorted(project.env_files):
         if file not in stored or stored.is_encrypted:
@@ -47,7 +47,7 @@ def is_deploying_to_azure() -> bool:
 
 
 def make_hints() -> hints.Hints:
-    """Return the hints for the stack that is being deployed, also under plain `pulumi`."""
+    """Return the builder of suggested CLI commands for this stack, also under plain `pulumi`."""
     if not plugins.is_run_by_pulumi():
         return hints.current()
     cloud = "azure" if is_deploying_to_azure() else "sandbox"

@@ -26,7 +26,8 @@ _STACK = "azure-swarm:components:ComposeStack"
 class Access:
     """The credentials (user:password) and CA certificates of other registries, by server.
 
-    `recorded` has the `images` of a stack's record, for callers outside its Pulumi program.
+    `recorded` holds the images' `VOLUME` paths from a stack's state, for callers outside that
+    stack's Pulumi program.
     """
 
     accounts: Mapping[str, pulumi.Input[str]] = dataclasses.field(
@@ -37,7 +38,7 @@ class Access:
 
 
 def read(model: compose.StackSpec, access: Access) -> None:
-    """Fill in the model's `image_volumes`."""
+    """Find the `VOLUME` paths of each service's image, and store them in `model.image_volumes`."""
     stages = {}
     for key, spec in model.services.items():
         build = model.builds.get(model.built_by.get(key, key))
@@ -62,7 +63,7 @@ def read(model: compose.StackSpec, access: Access) -> None:
 
 
 def look_up(images: Sequence[str], access: Access) -> dict[str, list[str]]:
-    """Return the `VOLUME` paths of the images that can be read. With mocks, none can."""
+    """Return the `VOLUME` paths of each readable image; empty when running against mocks."""
     if not plugins.is_run_by_pulumi():
         return {}
     plugins.provide()
@@ -89,7 +90,10 @@ def describe_unchecked(services: Sequence[str]) -> str:
 
 
 def make_record(model: compose.StackSpec) -> dict[str, Any]:
-    """Return the paths of each image, and the anonymous volumes of each checked service."""
+    """Return each image's `VOLUME` paths and each service's anonymous volumes, for the state.
+
+    Services whose images could not be read are omitted.
+    """
     found = model.image_volumes
     anonymous = {}
     for key, paths in found.by_service.items():
@@ -101,7 +105,10 @@ def make_record(model: compose.StackSpec) -> dict[str, Any]:
 
 
 def may_be_anonymous(service: str, path: str) -> bool:
-    """True unless a deployed service is known to have no anonymous volume from its image there."""
+    """True if a deployed service's image may have created an anonymous volume at a path.
+
+    The result is also True if the previous state has no record of the service's volumes.
+    """
     return path in _read_record("anonymous").get(service, [path])
 
 
@@ -113,5 +120,5 @@ def _read_record(part: str) -> dict[str, list[str]]:
 
 
 def _hash(image: str) -> str:
-    """Return the key of an image reference, which may contain a value from an env file."""
+    """Hash an image reference for the state, because it may contain a value from an env file."""
     return hashlib.sha256(image.encode()).hexdigest()[:16]

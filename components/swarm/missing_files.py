@@ -1,7 +1,8 @@
-"""Refuses a deployment in which running values would be lost to a missing env file.
+"""Refuses a deployment if a missing env file would remove values from running services.
 
-Each `ComposeStack` records the names of the entries that it took from each file. Earlier
-releases recorded nothing, so their services are compared with the new specs instead.
+Each `ComposeStack` records the names of the entries that it took from each file. Older versions
+of azure-swarm recorded nothing, so services that they deployed are compared with the new specs
+instead.
 """
 
 import base64
@@ -67,7 +68,10 @@ async def make_record(
     model: compose.StackSpec,
     services: Mapping[str, sdk.Service],
 ) -> dict[str, list[list[str]]]:
-    """Return the record of an application, once its services are updated."""
+    """Wait for an application's services, then list the env file entries in use for the state.
+
+    Each entry consists of the file, the service and the variable's name, without its value.
+    """
     entries: _Entries = set(model.env_entries)
     succeeded = await failures.list_succeeded(list(services.values()))
     if len(succeeded) < len(services):
@@ -101,7 +105,7 @@ def _list_recorded(
     missing: env_sources.Use,
     recorded: _Entries,
 ) -> set[str]:
-    """List the recorded entries that a missing file would have to supply now."""
+    """List the variables that the last update read from env files, and that are now missing."""
     # Removing an entry from a file that still exists is a deliberate change.
     existing = {
         os.path.relpath(use.file, project.directory)
@@ -131,7 +135,7 @@ def _list_changed_variables(
     model: compose.StackSpec,
     use: env_sources.Use,
 ) -> set[str]:
-    """List the unset variables that decide a field which the update would change."""
+    """List the unset `${NAME}` variables whose absence would change a running service or build."""
     running = _list_running(project.stack)
     unset = list(filter(use.needs, use.requested))
     if not running or not unset:
@@ -158,7 +162,10 @@ def _convert_with(
     name: str,
     baseline: compose.StackSpec,
 ) -> compose.StackSpec:
-    """Convert the files with an invented value for a variable, to see what it decides."""
+    """Convert the compose files with a dummy value for a variable, to find what it affects.
+
+    `baseline` is the conversion without the variable. It is returned if no value has an effect.
+    """
     forms = ["*"] if name == _PROFILES else [*stand_ins.FORMS, "false"]
     for form in forms:
         invented = {name: form.format(7)}
@@ -172,7 +179,10 @@ def _convert_with(
 
 
 def _changes_build(baseline: compose.StackSpec, probe: compose.StackSpec) -> bool:
-    """True if a build argument that the probe decides was built only with other values."""
+    """True if an unset variable would change a build argument of a previously built image.
+
+    `baseline` is the application's model without the variable, and `probe` with a dummy value.
+    """
     builds = [state.get("build") or {} for state in last_update.list_states(_BUILD)]
     built = [build.get("buildArgs") or {} for build in builds]
     for service, build in baseline.builds.items():
@@ -189,7 +199,7 @@ def _differ(
     service: str,
     paths: Collection[str],
 ) -> bool:
-    """True if two conversions give a service different values at one of the paths."""
+    """True if two models of an application differ in any of the given fields of a service."""
     old = behavior_changes.flatten(first, service)
     new = behavior_changes.flatten(second, service)
     return any(old.get(path) != new.get(path) for path in paths)

@@ -33,7 +33,7 @@ def report(model: compose.StackSpec, application: pulumi.Resource) -> None:
 
 
 def make_check_command(project: compose.Project) -> str:
-    """Return the command that reads an application's files as this deployment does."""
+    """Return the `compose check` command that reads an application as this deployment does."""
     commands = env_values.make_hints()
     files = dict.fromkeys(document.file for document in project.named_files)
     words = [*map(env_sources.show, files), "--as-deployed", "--stack", project.stack]

@@ -15,9 +15,10 @@ def choose(
     source: copied_image.ImageSource | None,
     digests: Mapping[str, str],
 ) -> tuple[copied_image.ImageSource | None, Mapping[str, str]]:
-    """Return the source and the digests of the images that run in place of builds.
+    """Choose the source stack and the digests of the images to deploy instead of building.
 
-    The newer choice wins: a promotion overrides the settings, until they are edited.
+    The last `promote` overrides the settings `imagesFrom` and `imageDigests`, until the user
+    edits those settings.
     """
     promotion = update.record.promotion
     if promotion is None:

@@ -19,7 +19,7 @@ _Promotion = record.Promotion
 
 @dataclasses.dataclass(frozen=True)
 class DeclaredService:
-    """A service of this update, with the facts that its outputs do not show."""
+    """A service resource, with the image, secret and rollback details for its release record."""
 
     resource: sdk.Service
     image: pulumi.Input[str]
@@ -32,7 +32,7 @@ class DeclaredService:
 
 @dataclasses.dataclass
 class Update:
-    """One update of a cluster: the record that it follows, and what it declares."""
+    """The working data of one `up` of a cluster: its release record, options and services."""
 
     record: record.Record
     request: requests.Request = dataclasses.field(default_factory=requests.Request)
@@ -107,7 +107,7 @@ class Update:
 
 
 def read_record(swarm: str) -> record.Record:
-    """Return the record that the previous update has left, or raise a `ComponentError`."""
+    """Return the release record from the previous Pulumi state, or raise a `ComponentError`."""
     try:
         return storage.decode(last_update.find(storage.TYPE, storage.make_name(swarm)))
     except storage.FormatError as error:
@@ -115,7 +115,11 @@ def read_record(swarm: str) -> record.Record:
 
 
 def begin_update(swarm: str) -> Update:
-    """Combine the previous record with the command's request, or raise a `ComponentError`."""
+    """Load a cluster's release record, and apply the options of the current `up` or `promote`.
+
+    Warn if the checkout is missing a deployed commit. Raise a `ComponentError` if the record's
+    format is unknown.
+    """
     stored = read_record(swarm)
     request = requests.read()
     if not request.covers(swarm):
@@ -209,7 +213,10 @@ class ReleaseRecord(pulumi.ComponentResource):
         return checkouts
 
     async def _choose_baseline(self) -> baselines.Baseline | None:
-        """Return the baseline that holds when this full update ends."""
+        """Return the inputs of shared resources that a later `up APPLICATION` is checked against.
+
+        After a failure, keep only those previous inputs that this update did not try to change.
+        """
         previous = self._update.record.baseline
         planned = self._update.baseline
         if planned is None or planned == previous:
@@ -223,7 +230,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         return previous.keep_unaffected(planned) if previous else None
 
     def _list_skipped(self, services: Collection[str]) -> list[str]:
-        """List the given services that `up APPLICATION` leaves as they run."""
+        """List the given services that belong to applications that `up APPLICATION` skips."""
         only = self._update.request.application
         return [
             name for name in services if only not in ("", record.get_application(name))
@@ -273,7 +280,10 @@ class ReleaseRecord(pulumi.ComponentResource):
     async def _read_version(
         self, name: str, configs: versions.Configs
     ) -> versions.Version:
-        """Describe a service by its outputs, since `--target` may have skipped its inputs."""
+        """Read a service's deployed image and configuration from its Pulumi outputs.
+
+        Its inputs may not have been applied, because `--target` can skip the service.
+        """
         stored = self._update.record
         service = self._update.services[name]
         spec = await _read_output(service.resource, "spec") or {}
@@ -297,7 +307,7 @@ def _make_origin(
     origin: origins.Origin,
     applications: record.Origins,
 ) -> origins.Origin:
-    """Return the origin of this update, with the commit that its images were built from."""
+    """Return this update's time and author, with the commit that its images were built from."""
     if any(application.dirty for application in applications.values()):
         origin = dataclasses.replace(origin, dirty=True)
     built: origins.Origin | record.Promotion = update.record.promotion or origin
@@ -324,6 +334,9 @@ def _choose_origins(
 
 
 async def _read_output(resource: pulumi.Resource, key: str) -> Any:
-    """Return an output by its wire name. Pulumi makes an output of each given input."""
+    """Await a resource's output by its provider name, such as `configId`; None if it is missing.
+
+    Pulumi also creates an output for each input that was given.
+    """
     output = vars(resource).get(key)
     return None if output is None else await output.future()

@@ -42,7 +42,11 @@ def make_baseline(
     parsed: applications.Applications,
     ports: forwarding.Forwarding,
 ) -> baselines.Baseline:
-    """Return the baseline of a full update. `settings` are the arguments of its `Cluster`."""
+    """Summarize the settings, ports and routes that a cluster's shared resources depend on.
+
+    A later `up APPLICATION` is checked against the result. `settings` are the arguments of the
+    `Cluster`.
+    """
     models = {name: parsed.models[name] for name in settings.get("applications", ())}
     external = set().union(*map(compose_stack.list_external, models.values()))
     uses = compose_stack.order_stacks(models)
@@ -64,9 +68,10 @@ def make_baseline(
 
 
 def find_baseline(swarm: str, settings: Mapping[str, Any]) -> baselines.Baseline | None:
-    """Return a cluster's baseline during `up APPLICATION`, and None during a full update.
+    """For `up APPLICATION`, return the inputs of shared resources at the last full `up`.
 
-    Raise a `ComponentError` if the arguments of the `Cluster` differ from the baseline.
+    Return None during an `up` of the whole stack. Raise a `ComponentError` if no inputs were
+    recorded, or if the arguments of the `Cluster` have changed since then.
     """
     if not requests.read().application:
         return None
@@ -187,7 +192,7 @@ def _describe_service(
 
 
 def _decode_data(spec: Mapping[str, Any]) -> dict[str, Any]:
-    """Return an object's spec with its data as text, so that `_hash` finds its placeholders."""
+    """Decode a config's or secret's base64 data, so that `_hash` finds placeholders in it."""
     return {**spec, "Data": base64.b64decode(spec.get("Data", "")).decode("latin-1")}
 
 

@@ -31,7 +31,10 @@ def index_services(component: str) -> dict[str, Service]:
 
 
 def list_used_objects(component: str) -> Iterator[tuple[str, str, Mapping[str, Any]]]:
-    """Yield the reference, ID and outputs of each object that a `ComposeStack` uses."""
+    """Yield the reference, ID and outputs of each network, config and secret that services use.
+
+    `component` names the deployed `ComposeStack` that contains the services.
+    """
     used = set()
     for service in index_services(component).values():
         used |= {network["Target"] for network in service.networks}

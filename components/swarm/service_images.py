@@ -35,7 +35,7 @@ class _ImageArguments(TypedDict):
 
 @dataclasses.dataclass(frozen=True)
 class Wanted:
-    """The image that the checkout and the promotion ask for."""
+    """The image that the compose files or a promotion specify, before any rollback is applied."""
 
     image: pulumi.Input[str]
     source: str
@@ -53,7 +53,7 @@ class Wanted:
 
 
 class Choice(NamedTuple):
-    """The image that a service runs, its pull credentials, and whether a rollback holds."""
+    """The image that a service runs, its pull credentials, and whether it stays rolled back."""
 
     image: pulumi.Input[str]
     login: pulumi.Input[Any] | None
@@ -78,7 +78,10 @@ class ServiceImages:
         }
 
     def declare(self, service: str) -> Wanted:
-        """Return the wanted image of a service, and mirror it if a pattern matches."""
+        """Return the built, promoted or pulled image of a service, ignoring rollbacks.
+
+        Declare a copy in the private registry if the image matches `mirrored_images`.
+        """
         if built := self._built.get(self._model.built_by.get(service, service)):
             return built
 
@@ -102,7 +105,11 @@ class ServiceImages:
         )
 
     def choose(self, service: str, wanted: Wanted, hold: record.Hold | None) -> Choice:
-        """Choose the image of a service. A tag that has moved again ends its rollback."""
+        """Choose a service's image, taking rollbacks and `--keep-images` into account.
+
+        If this update resolves the image's tag to a digest that was not rolled back, the
+        rollback ends.
+        """
         image, login = self._choose_image(service, wanted, hold)
         if not hold or not wanted.follows_tag or self._update.keeps_images:
             return Choice(image, login, pulumi.Output.from_input(hold is not None))
@@ -131,7 +138,7 @@ class ServiceImages:
         return self._reuse(service, wanted), self._args["registry"].pull_login
 
     def find_recorded(self, service: str) -> str | None:
-        """Return the image that a service last ran, if it pulls a tag."""
+        """Return the `tag@digest` that a service last ran for its current image tag, or None."""
         spec = Service(self._model.services[service])
         for version in self._update.record.list_working(spec.name):
             if comparison.is_pinned(spec.image, version.image):
@@ -172,7 +179,7 @@ class ServiceImages:
         return deployed.image
 
     def _require_registry(self, service: str, image: str) -> pulumi.Output[str]:
-        """Return an earlier image, unless this update replaces the registry that has it."""
+        """Return an earlier image, or fail the update if its private registry is being replaced."""
         builder = self._model.built_by.get(service, service)
         repository = names.make_repository(self._name, builder)
 
@@ -312,7 +319,7 @@ class ServiceImages:
         )
 
     def _mirror_image(self, name: str, image: str) -> copied_image.CopiedImage | None:
-        """Copy an image of another registry into the private registry, if a pattern matches."""
+        """Copy an external image to the private registry if it matches `mirrored_images`."""
         server, repository, _ = engine_names.split_reference(image)
         full_name = f"{_get_written_registry(image)}/{repository}"
         patterns = self._args.get("mirrored_images", ())
@@ -363,9 +370,10 @@ def _select(condition: pulumi.Output[bool], if_true: Any, if_false: Any) -> Any:
 
 
 def _get_written_registry(image: str) -> str:
-    """Return the registry of an image, Docker Hub by the name that the image uses.
+    """Return an image's registry, keeping Docker Hub's old hostname if the image uses it.
 
-    Settings and copies may have its old name, and another one would restart services.
+    Settings and mirrored repositories may contain that name, and changing it would restart
+    services.
     """
     if image.startswith(f"{engine_names.OLD_DOCKER_HUB}/"):
         return engine_names.OLD_DOCKER_HUB

@@ -393,7 +393,7 @@ class SwarmCluster(pulumi.ComponentResource):
         )
 
     def _configure_updates(self, args: Mapping[str, Any]) -> dict[str, Any]:
-        """Apply the `SwarmInputs` among `args`, and return their provider settings."""
+        """Set the policies for image tags and failed updates, and return the provider settings."""
         self.defaults = defaults.Defaults(args.get("defaults_version", defaults.OLDEST))
         resolution = args.get("resolve_image")
         if resolution in ("auto", None) and self.defaults.pins_tags:

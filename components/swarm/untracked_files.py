@@ -1,4 +1,4 @@
-"""Finds the files that decide a deployment to Azure although they are not in git.
+"""Finds the files that affect a deployment to Azure although git does not track them.
 
 Another clone does not have such a file, or has it with other values.
 """
@@ -35,7 +35,7 @@ def check(projects: Sequence[compose.Project], rules: defaults.Defaults) -> list
 
 
 def _list_inputs(project: compose.Project) -> Iterator[tuple[pathlib.Path, str]]:
-    """List the files that have an effect, each with the advice in case it is untracked."""
+    """List the files that affect a deployment, each with advice to show if it is untracked."""
     private = list_private(project, env_values.make_hints(), env_sources.find_root())
     for file, command in private.items():
         yield file, f"Store it in the stack, encrypted: {command}"

@@ -19,7 +19,7 @@ def start_web_first(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
 ) -> None:
-    """Set the order of each suitable web service whose compose file does not set an order.
+    """Set `start-first` on stateless web services with a health check and no explicit order.
 
     A service with reservations keeps its order unless `hosts` are known to have capacity.
     """

@@ -14,7 +14,10 @@ _FROM_IMAGE = "azure-swarm.image-volume"
 
 
 def assign(model: compose.StackSpec) -> list[tuple[str, str]]:
-    """Name the volumes of single-task services. Return a service and a notice for each new one."""
+    """Turn the anonymous volumes of single-task services into named volumes.
+
+    Return the service's name and a message for each volume that is named for the first time.
+    """
     notices = []
     for key, spec in model.services.items():
         deployed = present.index_mounts(spec["Name"])

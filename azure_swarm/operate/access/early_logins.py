@@ -1,7 +1,8 @@
-"""Logs in with the operator's personal key while Pulumi is still exporting the state.
+"""Opens SSH connections with the operator's personal key while Pulumi exports the state.
 
-The logins use the cached route. Their connections are used only if the current state has
-the same route, so an outdated cache cannot change or delay a command's result.
+The connections use the hosts and SSH settings (the route) that an earlier command cached. They
+are kept only if the current state has the same route, so an outdated cache cannot change or
+delay a command's result.
 """
 
 import asyncio
@@ -55,7 +56,7 @@ class _Session:
 
     @contextlib.contextmanager
     def logging_in(self, route: routes.Route | None) -> Iterator[None]:
-        """Log in to a route's hosts in the background, for the duration of the `with` block."""
+        """Open SSH connections to the hosts in the background while the `with` block runs."""
         ended = concurrent.futures.Future[None]()
 
         async def log_in() -> None:
@@ -71,7 +72,7 @@ class _Session:
                 ended.set_result(None)
 
     def switch_to(self, route: routes.Route | None) -> None:
-        """Keep the connections if they use this route, and replace them otherwise."""
+        """Reconnect if the given hosts, SSH settings or keys differ from those in use."""
         if route != self.route:
             self._runner.run(self._open(route))
 

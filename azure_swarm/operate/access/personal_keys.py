@@ -17,9 +17,10 @@ _AGENT_SECONDS = 2
 async def find(
     listed: Collection[str], closing: contextlib.AsyncExitStack
 ) -> asyncssh.SSHKeyPair | None:
-    """Find one of the listed public keys, unencrypted in ~/.ssh or in the SSH agent.
+    """Find the user's SSH key pair that matches one of the listed public keys.
 
-    Hardware keys are skipped, because they need a touch for each host.
+    The private key must be unencrypted in ~/.ssh, or in the SSH agent. Hardware keys are
+    skipped, because they need a touch for each host.
     """
     usable = [key for key in listed if not key.startswith("sk-")]
     for public in sorted(pathlib.Path.home().glob(".ssh/*.pub")):

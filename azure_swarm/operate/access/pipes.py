@@ -112,7 +112,10 @@ class Pipes:
         }
 
     def relay(self, environment: openssh.Environment, container: str) -> bool:
-        """Start the command, and relay its streams. Return whether the relay was complete."""
+        """Start the waiting command, and connect it to the local stdin, stdout and stderr.
+
+        Return False if the SSH session fails, which may leave the input or output incomplete.
+        """
         script = _RELAY_TERMINAL if self.has_terminal else _RELAY
         command = script.format(folder=self.folder, container=container)
         if self.has_terminal:

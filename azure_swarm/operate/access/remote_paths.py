@@ -38,9 +38,10 @@ class RemotePath:
 async def find(
     stack: Stack, client: SwarmClient, name: str, path: str, index: int
 ) -> list[RemotePath]:
-    """Return the path in each running task of a service, or else in its volume.
+    """Locate the path of a `NAME:PATH` argument in each running container of a service.
 
-    An `index` other than 0 selects one replica.
+    If the name is a volume's, or the service has no running task, locate the path in the volume
+    instead. An `index` other than 0 selects one replica.
     """
     found = await resolve_name(stack, client, name)
     if not isinstance(found, str) and (

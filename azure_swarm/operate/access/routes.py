@@ -22,7 +22,10 @@ class Route:
 
 
 def find_current(stack: Stack) -> Route | None:
-    """Return the route in the state; None without operators, or if any detail is secret."""
+    """Read a cluster's hosts, SSH settings and operators' public keys from the Pulumi state.
+
+    Return None if there are no operator keys, or if any of these details is a Pulumi secret.
+    """
     export = stack.public.export
     keys = sorted(state.list_operator_keys(export))
     access = state.find_access(export) if keys else None
@@ -35,7 +38,7 @@ def find_current(stack: Stack) -> Route | None:
 
 
 def find_cached(stack: Stack) -> Route | None:
-    """Return the route that the last command used, which may be outdated."""
+    """Return the SSH connection details that an earlier command cached, which may be outdated."""
     try:
         fields = json.loads(_locate_cache(stack).read_bytes())
         return Route(ssh.SshAccess(**fields.pop("access")), **fields)
@@ -44,7 +47,7 @@ def find_cached(stack: Stack) -> Route | None:
 
 
 def cache(stack: Stack, route: Route | None) -> None:
-    """Replace or remove the cached route, if the cache is writable."""
+    """Cache a cluster's SSH connection details, or delete the entry. Write errors are ignored."""
     file = _locate_cache(stack)
     with contextlib.suppress(OSError):
         # An outdated proxy command must not be run.
@@ -58,7 +61,7 @@ def cache(stack: Stack, route: Route | None) -> None:
 
 
 def _locate_cache(stack: Stack) -> pathlib.Path:
-    """Return a path in Pulumi's home folder, which the sandbox and Azure do not share."""
+    """Return the cache file's path in Pulumi's home, which the sandbox and Azure do not share."""
     scope = (stack.project.folder, os.environ.get("PULUMI_BACKEND_URL"), stack.cluster)
     digest = hashlib.sha256(repr(scope).encode()).hexdigest()[:12]
     events = pulumi_cli.find_event_log(os.environ, stack.project.name, stack.name)

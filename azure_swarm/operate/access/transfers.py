@@ -105,7 +105,10 @@ class Transfer:
             terminal.log(f"Warning: {path} {_WARNINGS[storage]}.")
 
     def make_sender(self, path: str) -> list[str]:
-        """Return the program that sends a path from a host. Its root folder must be appended."""
+        """Return the command that writes a path on a host to stdout as a tar stream.
+
+        The caller must append the root folder of the container or volume as the last argument.
+        """
         return self._make_program({"path": path, "follows_link": self.follows_link})
 
     async def download(self, host: str, command: str) -> None:

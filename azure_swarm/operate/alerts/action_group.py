@@ -19,7 +19,10 @@ _DELIVERED = ("Completed", "Succeeded")
 
 
 def find_group(stack: Stack) -> Mapping[str, Any] | None:
-    """Return the state entry of an action group for `notify`. All have the same recipient."""
+    """Return the Pulumi state entry of an action group that alerts the `notify` recipient.
+
+    A stack may have several such groups, but all of them have the same recipient.
+    """
     parents = [item["urn"] for item in state.list_ours(stack.export, *_ALERTS)]
     groups = state.list_current(stack.export, catalogue.ACTION_GROUP)
     return next((group for group in groups if group.get("parent") in parents), None)

@@ -41,7 +41,7 @@ class _Api:
     container: str
 
     async def request(self, path: str, *options: str) -> str:
-        """Return the response body of a request with these options of wget."""
+        """Call the API with wget in Alertmanager's container, and return the response body."""
         wget = ["wget", "-qO-", *options, f"{_URL}{path}"]
         command = shlex.join(["docker", "exec", self.container, *wget])
         return await self.hosts.run(self.host, command)
@@ -102,7 +102,10 @@ async def _wait_for_delivery(
     receivers: Collection[str],
     earlier_metrics: str,
 ) -> None:
-    """Wait until every notification that the receivers have started since then has succeeded."""
+    """Wait until Alertmanager's counters show that it has delivered the test alert.
+
+    Every notification to the receivers since `earlier_metrics` was read must have succeeded.
+    """
     before = _count(earlier_metrics, receivers)
     if not before:
         raise operate.ToolError(
@@ -128,9 +131,10 @@ async def _wait_for_delivery(
 
 
 def _count(metrics: str, receivers: Collection[str]) -> collections.Counter[str]:
-    """Add up each notification counter of the receivers; empty if they have no integration.
+    """Sum each of Alertmanager's notification counters over the given receivers.
 
-    With a project's own compose file, the counters may not name receivers. Then all count.
+    The result is empty if they have no integration, such as a webhook. With a project's own
+    compose file, the counters may have no receiver label. Such counters are always included.
     """
     counts: collections.Counter[str] = collections.Counter()
     for name, labels, value in _COUNTER.findall(metrics):

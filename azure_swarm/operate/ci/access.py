@@ -100,7 +100,7 @@ def _require_listed(wanted: Assignment) -> None:
 
 
 def define_operator_role(subscription: str) -> str:
-    """Create the operator's role or add its missing permissions, and return its GUID."""
+    """Create or extend the custom Azure role for deploying stacks, and return its GUID."""
     role = catalogue.make_role() | {"AssignableScopes": [subscription]}
     listed = az("role", "definition", "list", "--name", catalogue.ROLE_NAME)
     if not listed:
@@ -118,9 +118,11 @@ def define_operator_role(subscription: str) -> str:
 
 
 def make_delegation(operator_role: str, previewer: str) -> str:
-    """Return the condition that limits which roles the deploying identity may assign.
+    """Return the Azure ABAC condition that limits the role assignments that CI can create.
 
-    It may assign the two roles of a Backup vault, and give `preview` the operator's role.
+    The deploying identity may assign only Disk Backup Reader and Disk Snapshot Contributor to
+    service principals, and azure-swarm's custom operator role to the identity that runs pull
+    requests. It cannot delete role assignments.
     """
     request = f"@Request[{_ASSIGNMENTS}"
     is_one_of = "ForAnyOfAnyValues:GuidEquals"
@@ -142,7 +144,7 @@ def make_delegation(operator_role: str, previewer: str) -> str:
 
 
 def make_state_filter(project: str) -> str:
-    """Return the condition that limits reading the state's container to the stack test.
+    """Return the Azure ABAC condition that limits blob reads to the state of the stack `test`.
 
     Pulumi also lists the names of blobs, and reads the backend's format from meta.yaml.
     """
@@ -167,7 +169,7 @@ def make_group_name(project: str) -> str:
 
 
 def allow_previews(project: str) -> None:
-    """Give `preview` the operator's role on the resource group of test.
+    """Give the pull request identity the operator role on the `test` stack's resource group.
 
     Azure accepts the assignment only once the group exists, and deletes it with the group.
     """

@@ -65,12 +65,12 @@ class Group:
         return f"azblob://pulumi?storage_account={name}", container["id"]
 
     def create_vault(self) -> Any:
-        """Return the key vault for the passphrases."""
+        """Create the key vault for the stacks' passphrases unless it exists, and return it."""
         name = f"ci-{self._suffix}"
         return self._create("keyvault", name, "--enable-rbac-authorization=true")
 
     def create_identity(self, name: str) -> Any:
-        """Return a managed identity."""
+        """Create a managed identity unless it exists, and return it."""
         return self._create("identity", name)
 
     def trust(self, identity: str, subject: str) -> None:

@@ -125,7 +125,11 @@ def _assign_roles(
 
 
 def _trust_workflow(group: resources.Group, repository: github.Repository) -> None:
-    """Choose the identity by the run's event and branch, since not every plan has environments."""
+    """Let main branch runs log in to Azure as the deployer, and pull requests as the previewer.
+
+    The OIDC subjects name the branch or the event, because not every GitHub plan has
+    environments.
+    """
     prefix = repository.subject_prefix
     group.distrust_pull_requests(access.DEPLOYER)
     github.delete_shared_passphrase()

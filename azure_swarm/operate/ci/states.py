@@ -43,7 +43,7 @@ def export_all(project: projects.Project, url: str) -> dict[str, Any]:
 
 
 def require_usable(project: projects.Project, exports: dict[str, Any]) -> None:
-    """Refuse existing stacks that the workflow cannot use, or whose state is not at hand."""
+    """Refuse stacks that the workflow cannot use, or whose state is missing from the backend."""
     backend = backends.describe(project)
     if exports and not backends.find_url(project).startswith(_MOVABLE):
         raise operate.ToolError(

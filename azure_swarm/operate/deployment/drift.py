@@ -85,7 +85,8 @@ def check(stack: Stack) -> Report:
 def _is_managed(entry: _Object) -> bool:
     """Return whether a state entry is a real resource that the stack manages.
 
-    A build exists only on the machine that made it. Its pushed image is still checked.
+    Local image builds are excluded, because each exists only on the machine that made it. The
+    pushed image is still checked.
     """
     is_real = entry.get("custom") and not entry["type"].startswith(state.VIRTUAL_TYPES)
     is_own = not entry.get("external") and not entry.get("delete")
@@ -98,7 +99,7 @@ def _compare(stack: Stack, entries: Sequence[_Object]) -> Report:
 
 
 def read_events(events: Iterable[_Object], urns: Sequence[str]) -> Report:
-    """Return the report on the resources `urns`, from the events of a refresh's preview."""
+    """Build the drift report for the given resources from the events of a refresh preview."""
     steps = {}
     problems = []
     for event in events:
@@ -147,10 +148,11 @@ def _explain_missing_image() -> str:
 
 
 def _list_changes(step: _Object) -> dict[str, str]:
-    """Return the changes that a provider has found, without the expected changes.
+    """Map each drifted property of a resource to "added", "removed" or "changed".
 
-    The provider's diff respects `ignore_changes` and can look into secrets. The inputs
-    tell which of its paths are back references or temporary firewall rules.
+    The provider's diff respects `ignore_changes` and can compare secrets. Expected changes are
+    omitted: ETags, moved image tags, temporary firewall rules, and the references that Azure
+    adds when another resource uses this one.
     """
     reported = dict.fromkeys(step.get("diffs") or (), "update")
     if details := step.get("detailedDiff"):

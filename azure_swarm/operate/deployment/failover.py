@@ -136,9 +136,10 @@ class Failover:
         users: Sequence[ApiObject],
         wanted: str,
     ) -> str:
-        """Return `wanted` if it can take the disk, or without it the best host that can.
+        """Choose the data disk's new host, or raise a `ToolError` if no candidate is suitable.
 
-        A worker is better than a manager, and then the host with more unreserved memory.
+        If `wanted` names a host, it is the only candidate. Otherwise, prefer workers to
+        managers, and then the host with the most unreserved memory.
         """
         swarm = self._stack.swarm
         candidates = []

@@ -30,7 +30,7 @@ def has_failed(stack: Stack) -> bool:
 
 
 def list_changed_settings(stack: Stack, origin: origins.Origin) -> list[str]:
-    """List the settings that have changed since the update of a release, but its digests."""
+    """List the stack settings, except `imageDigests`, that have changed since a release."""
     updates = list_successes(stack)
     since = [update["config"] for update in updates if update["endTime"] >= origin.time]
     if not since:

@@ -14,7 +14,11 @@ def make_request(
     build: bool,
     application: str = "",
 ) -> requests.Request:
-    """Return the request for some options. Raise a `ToolError` if they cannot take effect."""
+    """Validate `--keep-images`, `--pull` and `--build`, and bundle them for the Pulumi program.
+
+    Raise a `ToolError` if they conflict with each other, with the stack's settings, or with
+    deploying a single application.
+    """
     option = stack.hints.option
     if keep_images and (pull or build):
         other = option("PULL" if pull else "BUILD", True)

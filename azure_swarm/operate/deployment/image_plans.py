@@ -21,7 +21,7 @@ class Plan:
     remark: str = ""
 
     def make_table(self, running: Mapping[str, str]) -> str:
-        """Return the running and the wanted images side by side, and the remark."""
+        """Format each service's running and wanted image as a table, followed by any remark."""
         rows = []
         for service, digest in self.digests.items():
             now = running.get(service, "")
@@ -36,7 +36,7 @@ class Plan:
         running: Mapping[str, str],
         steps: Iterable[Mapping[str, str]],
     ) -> dict[str, Any]:
-        """Return the plan as JSON, with the changes among the steps of a preview."""
+        """Return the JSON report of the images and of the changes in a Pulumi preview."""
         images = {
             service: {
                 "now": running.get(service),
@@ -54,7 +54,7 @@ class Plan:
 
 
 def list_digests(images: Mapping[str, str]) -> dict[str, str]:
-    """Return the digests of images by service. An image without a digest stays whole."""
+    """Map each service to its image's digest, or to the image reference if it has no digest."""
     return {name: image.rpartition("@")[2] for name, image in images.items()}
 
 
@@ -65,7 +65,7 @@ def _shorten(digest: str) -> str:
 
 
 def _describe_age(time: str) -> str:
-    """Return the time since then, such as '3 days'."""
+    """Return the time elapsed since an ISO 8601 timestamp, such as '3 days'."""
     if not time:
         return "-"
     age = datetime.datetime.now(datetime.UTC) - datetime.datetime.fromisoformat(time)

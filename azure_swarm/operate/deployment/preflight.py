@@ -183,7 +183,7 @@ async def _check_azure(
 
 
 async def _attempt(check: Awaitable[Result]) -> Result:
-    """Await a check, and report it as not checked if Azure does not provide its facts."""
+    """Await a check, and report it as not checked if one of its requests to Azure fails."""
     try:
         return await check
     except kit.ResourceError as error:

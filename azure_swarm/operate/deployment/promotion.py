@@ -22,7 +22,11 @@ def make_promotion(
     release: record.Release,
     written: Mapping[str, str],
 ) -> record.Promotion:
-    """Return the promotion of a release. Raise a `ToolError` if an image is missing."""
+    """Choose the image digests that a stack takes from a release of the source stack.
+
+    `written` maps each service to its image in the compose files, or to an empty string if the
+    image is built. Raise a `ToolError` if the release is missing one of the built images.
+    """
     built = [name for name, image in written.items() if not image]
     exported = source.outputs.get("images", {}).keys() & release.services.keys()
     if missing := [service for service in built if service not in exported]:
@@ -67,7 +71,11 @@ def make_request(
     source: Stack,
     promoted: record.Promotion,
 ) -> requests.Request:
-    """Return the request for a promotion, with the outputs that the program cannot decrypt."""
+    """Return the options that tell the Pulumi program to deploy a promoted release.
+
+    If the source stack has another passphrase, the program cannot decrypt its outputs. The
+    options then include that stack's images and the credentials for reaching its registry.
+    """
     if not promoted.is_detached:
         return requests.Request(promotion=promoted, cluster=stack.cluster)
     if stack.settings[FROM]:
@@ -92,7 +100,10 @@ def _list_digests(
     release: record.Release,
     database_images: Mapping[str, str],
 ) -> dict[str, str]:
-    """Return the digests of a release, but keep a database that runs a later release."""
+    """Return a release's image digests by service, without downgrading a database.
+
+    A database keeps its running digest if a later release of the source stack has that digest.
+    """
     digests = image_plans.list_digests(release.images)
     running = image_plans.list_digests(database_images)
     for later in source_record.releases:
@@ -108,7 +119,10 @@ def _list_pulled(
     release: record.Release,
     database_images: Mapping[str, str],
 ) -> dict[str, str]:
-    """Return the images of a release that are tags with digests."""
+    """Return the images that a release pulled by tag, as `tag@digest` by service.
+
+    An image is omitted if deploying it might downgrade a running database.
+    """
     earlier = [one for one in source_record.releases if one.number <= release.number]
     pulled = {}
     for name, version in release.services.items():
@@ -138,7 +152,7 @@ def _list_configured_digests(stack: Stack, stored: record.Record) -> list[str]:
 def list_untested(
     written: Mapping[str, str], release: record.Release
 ) -> dict[str, str]:
-    """Return the pulled images of the checkout that a release does not have."""
+    """Return the compose files' pulled images that differ from those in a release, by service."""
     untested = {}
     for name, image in written.items():
         version = release.services.get(name, versions.Version(""))
@@ -151,7 +165,7 @@ def list_untested(
 
 
 def read_written_images(stack: Stack) -> dict[str, str]:
-    """Return the image of each service in the compose files; empty if it is built.
+    """Map each service to its image in the compose files, or to an empty string if it is built.
 
     A service that runs the build of another service is left out.
     """

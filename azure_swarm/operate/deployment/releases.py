@@ -17,7 +17,11 @@ from azure_swarm.releases import record, versions
 
 
 def read(stack: Stack, survey: surveys.Survey) -> record.Record:
-    """Return the complete record of a cluster. Raise a `ToolError`."""
+    """Return a cluster's release record, including releases that the Pulumi state is missing.
+
+    Those come from the release list on the swarm and from Pulumi's update history. Raise a
+    `ToolError` if the record cannot be read.
+    """
     stored = release_state.read_record(stack.export)
     stored = _prepend(swarm_list.make_record(survey.listed), stored)
     _catch_up(stack, stored, survey)
@@ -25,12 +29,12 @@ def read(stack: Stack, survey: surveys.Survey) -> record.Record:
 
 
 def read_offline(stack: Stack) -> record.Record:
-    """Like `read`, without the history that only the swarm may have."""
+    """Return a cluster's release record from Pulumi's state and history, without using SSH."""
     return read(stack, surveys.Survey())
 
 
 def store(stack: Stack, changed: record.Record) -> None:
-    """Write a record into the state, unless the state has it already or has no swarm."""
+    """Save the release record in the Pulumi state, unless it is unchanged or there is no swarm."""
     has_swarm = state.list_ours(stack.export, "SwarmCluster")
     if has_swarm and changed != release_state.read_record(stack.export):
         edit = release_state.Edit(stack.whole_export, stack.export)
@@ -39,7 +43,7 @@ def store(stack: Stack, changed: record.Record) -> None:
 
 
 def import_missing(stack: Stack) -> None:
-    """Record the running services before an update, unless the program has recorded them."""
+    """Before an update, add deployed services to the release record if it is missing them."""
     for public in stack.public.list_clusters():
         declared = release_state.find_outputs(public.export).get("declared", ())
         is_recorded = _list_exported(public).keys() <= set(declared)
@@ -55,7 +59,11 @@ def import_missing(stack: Stack) -> None:
 
 
 def _prepend(older: record.Record, stored: record.Record) -> record.Record:
-    """Return a record that starts with the swarm's list, unless that is its own copy."""
+    """Put the older releases that are stored on the swarm before those from the Pulumi state.
+
+    Return the state's record unchanged if the swarm has only a copy of it, or if it has already
+    dropped its first release.
+    """
     origins = [release.origin for release in stored.releases]
     is_copy = any(release.origin in origins for release in older.releases)
     if is_copy or not older.releases or (stored.releases and not stored.find(1)):
@@ -80,7 +88,7 @@ def _add(target: record.Record, release: record.Release) -> None:
 
 
 def _complete(stored: record.Record) -> None:
-    """Give the current release the parts of its services, if it only has their images."""
+    """Add the deployed services' configuration to a current release that lists only images."""
     for name, version in stored.services.items():
         release = stored.find(stored.get_current(record.get_application(name)))
         known = release.services.get(name) if release else None
@@ -91,7 +99,7 @@ def _complete(stored: record.Record) -> None:
 
 
 def _catch_up(stack: Stack, stored: record.Record, survey: surveys.Survey) -> None:
-    """Add the result of the last successful update to a record that does not have it."""
+    """Add the last successful Pulumi update to the release record if it is missing there."""
     exported = _list_exported(stack)
     stated = release_state.read_versions(stack.export, stored, {})
     expected = {
@@ -165,7 +173,7 @@ def _add_last_update(
 
 
 def _list_exported(stack: Stack) -> dict[str, versions.Version]:
-    """Return the images in the outputs of a stack, as versions without parts."""
+    """Return each service's image from the stack outputs, as a `Version` without configuration."""
     exported = {}
     for application, images in stack.outputs.get("stacks", {}).items():
         if application not in record.BUILT_IN:
@@ -189,7 +197,7 @@ def _add_digests(
     services: record.Services,
     pinned: Mapping[str, str],
 ) -> dict[str, versions.Version]:
-    """Return versions whose tags have the digests that `pinned` has for them."""
+    """Add a digest to each service's image tag, if its image in `pinned` has the same tag."""
     completed = dict(services)
     for name, version in services.items():
         if comparison.is_pinned(version.image, pinned.get(name)):

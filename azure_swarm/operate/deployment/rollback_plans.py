@@ -41,7 +41,7 @@ class Plan:
 
     @property
     def title(self) -> str:
-        """Such as "release 2", or "release 2 (blog) and release 3 (wiki)"."""
+        """The target releases as text, such as "release 2 (blog) and release 3 (wiki)"."""
         numbers = {name: release.number for name, release in self.targets.items()}
         if len(set(numbers.values())) == 1:
             return f"release {max(numbers.values())}"
@@ -71,7 +71,7 @@ class Planner:
         return sorted(deviating.difference(self._one_off))
 
     def can_roll_back(self, name: str) -> bool:
-        """True if a service differs from its recorded version in what a rollback restores."""
+        """True if a rollback to the service's last successful version would change anything."""
         target = self.record.services.get(name)
         return target is not None and self._is_due(name, target)
 
@@ -84,7 +84,7 @@ class Planner:
         ]
 
     def was_left_alone(self, name: str) -> bool:
-        """True for a service that a failed `up` did update, and a rollback has kept."""
+        """True if a failed `up` updated a service, and the later rollback kept that update."""
         updated = self.record.unreleased.get(name)
         if (
             updated is None
@@ -109,7 +109,7 @@ class Planner:
         return [chosen] if chosen else known
 
     def find_services(self, chosen: str, application: str) -> list[str]:
-        """Return the full names for a list such as "db,migrate". Raise an `OptionError`."""
+        """Resolve a list such as "db,migrate" to full service names, or raise an `OptionError`."""
         known = list(
             record.select(self.running, application) if application else self.running
         )
@@ -155,7 +155,12 @@ class Planner:
         application: str,
         applications: Collection[str],
     ) -> dict[str, record.Release]:
-        """Undo an unfinished update, or else the newest release. Never go further twice."""
+        """Choose the release that each application returns to if the user gave no number.
+
+        After a failed or interrupted update, this is the release that ran before that update.
+        Otherwise, it is the release that ran before the newest change. Repeating the rollback
+        chooses the same release, not an older one.
+        """
         stored = self.record
         if (
             stored.released_alone
@@ -237,7 +242,11 @@ class Planner:
                 plan.left[name] += f" {KEEP_MOUNTS}"
 
     def _is_due(self, name: str, target: versions.Version) -> bool:
-        """True unless the tasks, the spec, the record and the state all have a version."""
+        """True if a service still needs a rollback to reach the target version.
+
+        That is so if its tasks, its live spec or the release record differ from the target, or
+        if the Pulumi state shows an unfinished rollback.
+        """
         return (
             not versions.is_same_image(target.image, self._task_images[name])
             or self.running[name].differs_from(target)
@@ -246,7 +255,7 @@ class Planner:
         )
 
     def _find_exemption(self, name: str, target: versions.Version) -> str:
-        """Return why a service goes back only if the user names it; otherwise empty."""
+        """Return why a one-off job or database is rolled back only on request; otherwise empty."""
         if name in self._one_off:
             return f"The one-off job {name} is not rolled back or rerun."
         images = (self.running[name].image, self._task_images[name])
@@ -259,7 +268,7 @@ class Planner:
         return ""
 
     def _add_blocked(self, plan: Plan) -> None:
-        """Note the services that stay broken after a failed update, or stay missing."""
+        """Record in the plan which services will still be broken or missing after the rollback."""
         deviating = self.list_deviating()
         for name in sorted(plan.left.keys() - plan.steps.keys()):
             if self.entries[name].get("initErrors") and name in deviating:
@@ -273,7 +282,7 @@ class Planner:
                 plan.blocked.append(name)
 
     def _require_effect(self, plan: Plan, *, is_explicit: bool) -> None:
-        """Refuse a rollback without steps, unless the requested release really runs."""
+        """Refuse a rollback that updates no service, unless the requested release already runs."""
         hints = self._stack.hints
         if plan.left:
             lines = [
@@ -293,7 +302,7 @@ class Planner:
                 )
 
     def apply_to_record(self, plan: Plan) -> None:
-        """Change the record to describe the result of a plan."""
+        """Update the in-memory release record as if the planned rollback had been applied."""
         stored = self.record
         for name, step in plan.steps.items():
             built = release_state.list_last_built(self._stack.export, stored, name)
@@ -311,7 +320,11 @@ class Planner:
                 stored.rolled_back[key] = stored.newest
 
     def _hold_unchanged(self, plan: Plan) -> None:
-        """Hold the services that a lifted or an older client's rollback has restored."""
+        """Keep the next `up` from redeploying a bad image to services that are already rolled back.
+
+        These services need no update, but the release record does not keep them rolled back:
+        the user has run `rollback --lift`, or an older azure-swarm made the rollback.
+        """
         stored = self.record
         for application, release in plan.targets.items():
             for name, target in record.select(release.services, application).items():

@@ -1,7 +1,8 @@
-"""Applies a rollback without running the program (docs/adr/releases.md).
+"""Applies a rollback without running the Pulumi program (docs/adr/releases.md).
 
-The state changes first, with the services marked as unfinished. So Pulumi's lock keeps a
-rollback away from a running `up`, and after a kill the next `up` or rollback finishes it.
+The Pulumi state is written first, with the services marked as unfinished. Pulumi's lock
+therefore prevents a rollback during an `up`. If the rollback is killed, the next `up` or
+rollback finishes it.
 """
 
 import asyncio
@@ -29,7 +30,7 @@ from azure_swarm.releases import record, versions
 
 
 class Rollback:
-    """The changes of one plan to the state and the swarm."""
+    """Applies a rollback plan to the Pulumi state and to the swarm's services."""
 
     def __init__(self, stack: Stack, plan: rollback_plans.Plan) -> None:
         self._stack = stack
@@ -72,7 +73,10 @@ class Rollback:
         self._stack.connect(check)
 
     def write_state(self, changed: record.Record) -> None:
-        """Create the restored configs, and write the record and the specs in one step."""
+        """Recreate the old swarm configs, and save the rollback in the Pulumi state.
+
+        The release record and the services' specs are saved in a single write.
+        """
         stack = self._stack
         edit = release_state.Edit(stack.whole_export, stack.export)
         edit.set_record(changed)

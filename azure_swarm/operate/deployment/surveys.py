@@ -13,7 +13,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 @dataclasses.dataclass(frozen=True)
 class Survey:
-    """The services of a swarm and their tasks by name, and its copy of the release list."""
+    """A snapshot of a swarm's services and their tasks, and of the release list stored there."""
 
     listed: Mapping[str, Any] = dataclasses.field(default_factory=dict)
     services: Mapping[str, ApiObject] = dataclasses.field(default_factory=dict)
@@ -44,7 +44,7 @@ class Survey:
         return once
 
     def list_one_off(self) -> list[str]:
-        """List the one-off jobs, also those that were idle after the last good update."""
+        """List the one-off jobs that the tasks show now, or that the swarm's release list names."""
         completed = [
             name
             for name in self.list_idle()
@@ -58,7 +58,10 @@ class Survey:
 
 
 def take(stack: Stack) -> Survey:
-    """Ask the managers. Raise a `ResourceError` if they are unreachable."""
+    """Read the swarm's services, tasks and release list from its managers.
+
+    Raise a `ResourceError` if the managers are unreachable.
+    """
 
     async def ask(hosts: Hosts) -> Survey:
         client = SwarmClient(hosts, stack.swarm.managers)

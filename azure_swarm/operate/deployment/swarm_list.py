@@ -1,7 +1,8 @@
-"""The release list of format 3: a label of one config on the swarm, with images only.
+"""Reads and writes the release list that is stored in a label of a swarm config (format 3).
 
-It is now a copy of the release record. Older clients still read it, and a state without
-a record gets its history from it.
+The list is a copy of the release record in the Pulumi state, without the services'
+configuration. Older versions of azure-swarm read it, and a state without a record gets its
+history from it.
 """
 
 import dataclasses
@@ -21,13 +22,13 @@ _LABEL = "azure-swarm.releases"
 
 
 async def read(client: SwarmClient) -> dict[str, Any]:
-    """Return the stored list; empty if the swarm does not have one."""
+    """Return the release list that is stored on the swarm; empty if there is none."""
     config = await _find_config(client)
     return json.loads(config["Spec"]["Labels"][_LABEL]) if config else {}
 
 
 def make_record(listed: Mapping[str, Any]) -> record.Record:
-    """Convert a stored list into a record."""
+    """Convert the release list that is stored on the swarm into a release record."""
     converted = record.Record()
     for fields in listed.get("releases", ()):
         services = {
@@ -52,7 +53,7 @@ def make_record(listed: Mapping[str, Any]) -> record.Record:
 
 
 def write(stack: Stack, source: record.Record, one_off: Sequence[str]) -> None:
-    """Store a copy of a record on the swarm."""
+    """Copy the release history to the swarm, where older versions of azure-swarm read it."""
     running = source.find_running() or source.releases[-1]
     is_newest = running.number == source.newest
     listed = {
@@ -79,7 +80,10 @@ def write(stack: Stack, source: record.Record, one_off: Sequence[str]) -> None:
 
 
 def make_row(release: record.Release) -> dict[str, Any]:
-    """Return the public facts of a release. Older clients fail on any further field."""
+    """Return a release's number, time, commit, author and images for the swarm's release list.
+
+    Older versions of azure-swarm fail if an entry has any additional field.
+    """
     origin = dataclasses.asdict(release.origin)
     return {**origin, "number": release.number, "images": release.images}
 

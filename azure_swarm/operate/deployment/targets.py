@@ -41,7 +41,11 @@ def list_options(stack: Stack, request: requests.Request) -> list[str]:
 
 
 def _require_separable(cluster: Stack, application: str) -> None:
-    """Raise a `ToolError` if a cluster runs an application, but has no baseline for it."""
+    """Raise a `ToolError` if an application that a cluster runs cannot be deployed on its own.
+
+    An earlier `up` of the whole stack must have recorded what the application needs from shared
+    resources, such as the load balancer.
+    """
     deployed = map(record.get_application, release_state.index_services(cluster.export))
     separable = release_state.find_outputs(cluster.export).get("separable", ())
     if application in deployed and application not in separable:

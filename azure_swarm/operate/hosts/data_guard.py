@@ -40,7 +40,10 @@ async def refuse_loss(
     event: str,
     is_affected: Callable[[anonymous_volumes.Volume], bool] = lambda _volume: True,
 ) -> None:
-    """Raise a `ResourceError` if an event, such as "a restart", would discard files."""
+    """Raise a `ResourceError` if stopping tasks would discard files in anonymous volumes.
+
+    `event` names the cause in the message, such as "a restart".
+    """
     client = SwarmClient(hosts, stack.swarm.managers)
     facts = await copies.read_swarm(client)
     volumes = await anonymous_volumes.list_guarded(client, facts, facts.services)

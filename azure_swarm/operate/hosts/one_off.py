@@ -182,7 +182,7 @@ def _refuse_second_server(service: ApiObject) -> None:
 async def _explain_anonymous_volumes(
     hosts: Hosts, service: ApiObject, host: str
 ) -> None:
-    """Name the anonymous volumes of a service's tasks, which the job cannot mount."""
+    """Tell the user which anonymous volumes of a service the one-off job cannot mount."""
     found = await anonymous_volumes.list_on_host(hosts, host)
     paths = {volume.path for volume in found if volume.service == Service(service).name}
     for path in sorted(paths):
@@ -195,7 +195,7 @@ async def _explain_anonymous_volumes(
 def _explain_volumes(
     stack: Stack, service: ApiObject, volumes: Volumes, host: str
 ) -> None:
-    """Name the data that the job does not mount, or that differs from host to host."""
+    """Tell the user which of a service's mounts the one-off job omits, or uses on one host only."""
     sources = [mount["Source"] for mount in Service(service).mounts if _has_data(mount)]
     if volumes is not Volumes.NONE:
         for source in homes.list_data(service, homes.Kind.HOST):

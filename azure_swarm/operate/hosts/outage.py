@@ -45,7 +45,10 @@ class Survey:
     """True if no host could be reached, because the jump host or the route to it is down."""
 
     def list_revivable(self, named: str) -> list[str]:
-        """List the hosts to start or restart. An uncertain host must be named by the user."""
+        """List the hosts to start or restart.
+
+        An unreachable host that may still be serving is included only if the user has named it.
+        """
         certain = (Condition.STOPPED, Condition.UNREACHABLE)
         return [
             host

@@ -112,7 +112,7 @@ async def decode_journal(
 
 
 class Sorter:
-    """Sorts entries by time in bounded memory, using nameless temporary files for a large log."""
+    """Sorts log entries by time in bounded memory, spilling a large log to temporary files."""
 
     def __init__(self, cleanup: contextlib.ExitStack) -> None:
         self._cleanup = cleanup

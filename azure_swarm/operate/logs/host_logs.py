@@ -41,7 +41,7 @@ Use = Callable[[entries.Entry], None]
 
 @dataclasses.dataclass(frozen=True)
 class Selection:
-    """The entries that the user asks for."""
+    """The filter of a `logs` command: the service, the start time and the number of lines."""
 
     service: str
     since: str
@@ -74,7 +74,10 @@ class HostLogs:
         return {name.partition(".")[0] for name in names}
 
     async def read(self, selection: Selection, use: Use) -> None:
-        """Pass the existing entries to `use`, in any order, and possibly more than the tail."""
+        """Call `use` for each of a service's existing log entries on this host.
+
+        The entries are unsorted, and may exceed the `--tail` limit.
+        """
         with self._recording_failure():
             await self._hosts.engine(self._host)
             self.has_connected = True
@@ -97,9 +100,10 @@ class HostLogs:
     async def follow(
         self, selection: Selection, use: Use, group: asyncio.TaskGroup
     ) -> None:
-        """Pass the entries after those of `read` to `use`, including those of new tasks.
+        """Stream a service's new log entries on this host to the callback `use`, until cancelled.
 
-        This runs until it is cancelled, and resumes after a lost connection.
+        The stream continues where `read` stopped, includes tasks that start later, and resumes
+        after a lost connection.
         """
         handled: set[str] = set()
 
@@ -176,7 +180,7 @@ class HostLogs:
     async def _read_journal(
         self, selection: Selection, skipped: Sequence[str], use: Use
     ) -> None:
-        """Read the retained entries of all containers of a service, except the skipped ones."""
+        """Read a service's log entries from the journal, except those of `skipped` containers."""
         options = "--all --output json --output-fields MESSAGE,SYSLOG_IDENTIFIER"
         # Given both options, older versions of journalctl print the first lines, not the last.
         if selection.tail is not None:
@@ -220,7 +224,7 @@ def _make_label(selection: Selection) -> str:
 async def _limit_silence(
     parts: AsyncGenerator[bytes, None],
 ) -> AsyncGenerator[bytes, None]:
-    """Yield the parts of a stream, and raise `TimeoutError` if the next part is overdue."""
+    """Yield the chunks of a byte stream, and raise `TimeoutError` if the stream stalls."""
     async with contextlib.aclosing(parts):
         while True:
             async with asyncio.timeout(SILENCE_SECONDS):

@@ -51,7 +51,7 @@ class ServiceLogs:
         return tasks.choose_service(self._stack, name, known.union(*on_hosts))
 
     async def read(self, selection: host_logs.Selection, use: host_logs.Use) -> None:
-        """Pass the existing entries to `use` in time order.
+        """Call `use` for each of a service's existing log entries on all hosts, in time order.
 
         Raise `HostUnreachable` if no host can be reached.
         """
@@ -73,7 +73,10 @@ class ServiceLogs:
             await self._explain_absence(selection.service)
 
     async def follow(self, selection: host_logs.Selection, use: host_logs.Use) -> None:
-        """Pass the entries after those of `read` to `use` as they arrive, until cancelled."""
+        """Stream a service's new log entries on all hosts to the callback `use`, until cancelled.
+
+        The stream continues where `read` stopped.
+        """
         try:
             async with asyncio.TaskGroup() as group:
                 for logs in self._logs:

@@ -1,6 +1,6 @@
-"""Reads and edits the release record and the services in Pulumi's state. Pure.
+"""Pure functions that read and edit the release record and services in an exported state.
 
-An `export` is the state of one cluster, with its secrets.
+An `export` is one cluster's portion of the Pulumi state, with its secrets decrypted.
 """
 
 import copy
@@ -23,7 +23,10 @@ _OLD_ROLLBACK = "rolledBackTo"
 
 
 def find_outputs(export: Any) -> Mapping[str, Any]:
-    """Return the stored form of the record. Raise a `ToolError` for an unknown format."""
+    """Return the Pulumi outputs that store the release record.
+
+    Raise a `ToolError` if their format is unknown.
+    """
     entries = state.list_current(export, storage.TYPE)
     outputs = (entries[0].get("outputs") or {}) if entries else {}
     try:
@@ -47,14 +50,14 @@ def drop_history(whole_export: Any) -> Any:
 
 
 def find_old_rollback(export: Any) -> int:
-    """Return the release that an older client has rolled back to since the last `up`, or 0."""
+    """Return the release that an older azure-swarm rolled back to since the last `up`, or 0."""
     for swarm in state.list_ours(export, "SwarmCluster"):
         return int((swarm.get("outputs") or {}).get(_OLD_ROLLBACK, 0))
     return 0
 
 
 def find_old_promotion(whole_export: Any) -> str:
-    """Return the stack whose images an older client has deployed here, or an empty string."""
+    """Return the stack from which an older azure-swarm promoted images, or an empty string."""
     if state.list_current(whole_export, storage.TYPE):
         return ""
     for entry in state.list_current(whole_export, "pulumi:pulumi:StackReference"):
@@ -64,7 +67,7 @@ def find_old_promotion(whole_export: Any) -> str:
 
 
 def index_services(export: Any) -> dict[str, Entry]:
-    """Return the services that releases consist of by name, each after its dependencies."""
+    """Return the state entries of all but the built-in services, by name in dependency order."""
     entries = {}
     for entry in state.list_current(export, SERVICE):
         name = entry["inputs"]["name"]
@@ -83,9 +86,10 @@ def read_versions(
     stored: record.Record,
     live: Mapping[str, ApiObject],
 ) -> dict[str, versions.Version]:
-    """Return the version of each service in the state.
+    """Return the image and configuration of each service in the Pulumi state.
 
-    For the services in `live`, the parts that a rollback restores come from the swarm.
+    For a service whose running spec is in `live`, that spec supplies the image, commands,
+    environment variables and configs.
     """
     configs = {
         entry.get("id", ""): state.reveal(entry["inputs"])
@@ -110,9 +114,10 @@ def read_versions(
 def list_last_built(
     export: Any, stored: record.Record, name: str
 ) -> list[versions.Version]:
-    """List a service's version in the newest release, if the last `up` built or copied it.
+    """List a service's version in the newest release, if the last `up` built or copied its image.
 
-    After a rollback that does not hold, the checkout still asks for this version.
+    The next `up` would deploy this version again, unless the service is recorded as rolled
+    back.
     """
     version = stored.releases[-1].services.get(name)
     if version is None:
@@ -122,7 +127,7 @@ def list_last_built(
 
 
 def _merge_live(stated: ApiObject, live: ApiObject) -> ApiObject:
-    """Return a ServiceSpec of the state with the image, commands and files of a live one."""
+    """Overlay a running service's image, commands, variables and configs on its stored spec."""
     container = dict(Service(stated).container)
     actual = comparison.normalize(container, Service(live).container, "ContainerSpec")
     container |= {field: actual.get(field) for field in versions.RESTORED_FIELDS}
@@ -145,7 +150,7 @@ def _list_secret_parts(entry: Entry, recorded: versions.Version | None) -> set[s
 
 
 def _index_sources(export: Any) -> dict[str, str]:
-    """Return the sources of the built and copied images in a state, by digest."""
+    """Map each image digest in the state to its build's content hash, or to what was copied."""
     sources = {}
     for entry in state.list_entries(export):
         outputs = entry.get("outputs") or {}
@@ -161,7 +166,7 @@ def _index_sources(export: Any) -> dict[str, str]:
 
 
 class Edit:
-    """A copy of a whole state, in which a command changes one cluster."""
+    """An editable copy of a stack's Pulumi state, in which only one cluster's resources change."""
 
     def __init__(self, whole_export: Any, export: Any) -> None:
         self.result = copy.deepcopy(whole_export)
@@ -174,7 +179,7 @@ class Edit:
         return {"deployment": {"resources": own}}
 
     def set_record(self, source: record.Record) -> None:
-        """Store a record, adding its component to a state of an older format."""
+        """Store the release record, and add its Pulumi component if the state is missing it."""
         # After an interrupted move of the component, the state also has the old one.
         swarm, *_ = state.list_ours(self._cluster, "SwarmCluster")
         if not state.list_current(self._cluster, storage.TYPE):
@@ -193,13 +198,13 @@ class Edit:
         swarm.get("outputs", {}).pop(_OLD_ROLLBACK, None)
 
     def set_service(self, name: str, spec: ApiObject) -> None:
-        """Give a service another spec, as an `up` would that has not finished."""
+        """Replace a service's spec in the state, and mark its rollback as unfinished."""
         entry = index_services(self._cluster)[name]
         entry["initErrors"] = [_UNFINISHED]
         entry["inputs"]["spec"] = spec
 
     def set_exported_image(self, name: str, image: str) -> None:
-        """Change the image that `status` shows, and that other stacks may run."""
+        """Change a service's image in the stack outputs, which `status` and other stacks read."""
         (root,) = state.list_current(self._cluster, "pulumi:pulumi:Stack")
         application, _, key = name.partition("_")
         services = root["outputs"]["stacks"].setdefault(application, {})
@@ -211,14 +216,14 @@ class Edit:
             built[alias] = f"{built[alias].partition('@')[0]}@{image.partition('@')[2]}"
 
     def find_config(self, content: Mapping[str, Any]) -> Entry | None:
-        """Return the outputs of the config with some content, if the state has one."""
+        """Return the outputs of the swarm config with this content, or None if there is none."""
         for entry in state.list_current(self._cluster, _CONFIG):
             if versions.select_content(state.reveal(entry["inputs"])) == content:
                 return dict(entry["outputs"])
         return None
 
     def add_config(self, service: str, config: Entry, outputs: Entry) -> None:
-        """Let the state own a restored config, so a later `up` deletes it when it is unused."""
+        """Add a recreated swarm config to the state, so that `up` deletes it once it is unused."""
         user = index_services(self._cluster)[service]
         content = versions.select_content(config)
         name = storage.make_config_name(state.get_name(user["parent"]), content)

@@ -1,4 +1,4 @@
-"""Records a move of the data disk in Pulumi's state, without running the program. Pure.
+"""Pure functions that record a move of the data disk in an exported Pulumi state.
 
 `begin` names the new storage host before the disk moves, so that no later run returns to
 the old host. `finish` records that the `storage` label has followed. If the move is
@@ -20,7 +20,7 @@ _SWARM = "swarm:index:Swarm"
 def begin(
     whole_export: Any, export: Any, host: str, machine_id: str, zone: str
 ) -> dict[str, Any]:
-    """Return a copy of a whole state in which one cluster's data disk belongs on `host`."""
+    """Return a copy of the Pulumi state that assigns a cluster's data disk to a new host."""
     result, cluster = _copy(whole_export, export)
     (attachment,) = state.list_current(cluster, _DISK)
     before = attachment["inputs"]
@@ -37,7 +37,7 @@ def begin(
 
 
 def finish(whole_export: Any, export: Any, host: str) -> dict[str, Any]:
-    """Return a copy of a whole state in which only `host` has one cluster's `storage` label."""
+    """Return a copy of the Pulumi state with a cluster's `storage` node label moved to a host."""
     result, cluster = _copy(whole_export, export)
     for part in ("inputs", "outputs"):
         for entry in state.list_current(cluster, _NODE):

@@ -34,13 +34,13 @@ class Claims:
         file.touch()
 
     def has(self, token: str, resource_id: str) -> bool:
-        """Return whether any provider process of this run has claimed ownership of the object."""
+        """True if a resource in this Pulumi run still owns the object, so it must be kept."""
         claim = _hash(token, resource_id)
         files = self._folder.glob(f"{self._run}.*.{claim}")
         return any(files)
 
     def close(self) -> None:
-        """Delete the claim files that this process created."""
+        """Delete the marker files with which this process protected objects from deletion."""
         for file in self._folder.glob(f"{self._run}.{os.getpid()}.*"):
             file.unlink()
 

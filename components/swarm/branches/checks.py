@@ -43,7 +43,7 @@ def list_stack_calls(
     model: compose.StackSpec,
     short_names: Mapping[str, str],
 ) -> Iterator[Notice]:
-    """List warnings about services that mention a key of `short_names`, such as shop_web.
+    """List warnings about preview services that mention a main stack service, such as shop_web.
 
     Routed services share the proxies' network, where that name resolves to the main stack.
     """

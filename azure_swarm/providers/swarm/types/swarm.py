@@ -386,10 +386,10 @@ async def _refuse_second(
     context: kit.Context,
     inputs: Plain,
 ) -> None:
-    """Raise `Refused` if the stack already has a swarm that contains no desired manager.
+    """Refuse to create a second swarm if the stack's swarm has none of the desired managers.
 
-    Queries the managers recorded in the state. If the provider is new and has not recorded
-    any managers, queries the other hosts instead.
+    Looks for the existing swarm on the managers recorded in the Pulumi state. If the provider is
+    new and has not recorded any managers, looks on the stack's other hosts instead.
     """
     former = []
     for config in context.former_configs:

@@ -1,6 +1,7 @@
-"""Finds and guards the anonymous volumes of running tasks, which swarm deletes with the task.
+"""Finds the anonymous volumes of running tasks, and refuses changes that would lose their files.
 
-A service's spec does not show a `VOLUME` of its image, so the containers are asked.
+Swarm deletes such a volume with its task. A service's spec does not show a `VOLUME` of its
+image, so this module inspects the containers.
 """
 
 import asyncio
@@ -30,7 +31,10 @@ class Volume:
     path: str
 
     def is_replaced(self, wanted: Mapping[str, ApiObject]) -> bool:
-        """True if the wanted spec mounts other storage here, which `mount_changes` checks."""
+        """True if the service's new spec has a named volume or bind mount at this volume's path.
+
+        `mount_changes` checks such a replacement for data loss.
+        """
         return mounts.has_source(wanted.get(self.service, {}), self.path)
 
     def describe_loss(self, event: str) -> data_loss.Loss:
@@ -101,7 +105,11 @@ async def refuse_loss(
     event: str,
     warn: Callable[[str], None],
 ) -> None:
-    """Refuse an event that discards anonymous volumes, if their tasks have written files."""
+    """Refuse an operation that would delete anonymous volumes to which tasks have written.
+
+    `event` names the operation in the message. A volume in `allowDataLoss` causes only a
+    warning.
+    """
     losses = [
         volume.describe_loss(event)
         for volume in volumes

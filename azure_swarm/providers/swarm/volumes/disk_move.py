@@ -268,7 +268,7 @@ class DiskMove:
         facts: copies.Facts,
         warn: Callable[[str], None],
     ) -> list[mount_changes.Transfer]:
-        """Refuse a move that would lose data, and return the copies that changed mounts need."""
+        """Refuse a disk move that would lose data, and list the file copies for changed mounts."""
         transfers = await mount_changes.plan(self._client, facts, data_loss.ignore)
         released = mount_changes.list_released(transfers, self._client.planned_mounts)
         losses = list(data_loss.judge_disk(facts, self._services, self._host, released))
@@ -423,7 +423,10 @@ class DiskMove:
     async def _transfer(
         self, host: str, pending: dict[str, mount_changes.Transfer]
     ) -> None:
-        """Fill new volumes from a host or the data disk, and remove them from `pending`."""
+        """Copy the files of changed mounts from this host or the data disk to their new volumes.
+
+        Each completed copy is removed from `pending`.
+        """
         if not pending:
             return
         # Plan again, because the writers have stopped and the disk is now readable.

@@ -1,4 +1,4 @@
-"""Guards container paths: a path that has files never becomes empty or older without consent.
+"""Keeps a change of a service's mounts from losing the files at a container path.
 
 If a path gets a new, empty volume on the data disk, its files are copied there. Any other
 change of a path that has files is refused, unless `allowDataLoss` lists the old source.
@@ -23,7 +23,7 @@ Wanted = Mapping[str, ApiObject]
 
 @dataclasses.dataclass(frozen=True)
 class Transfer:
-    """A switch from one storage location to another, and the files that both locations have."""
+    """A mount's change from an old volume or folder to a new one, with a summary of their files."""
 
     old: mounts.Location
     new: mounts.Location
@@ -38,7 +38,7 @@ class Transfer:
 
     @property
     def services(self) -> set[str]:
-        """The names of the services that make this switch."""
+        """The names of the services whose mounts change from the old location to the new one."""
         return {change.service for change in self.changes}
 
     @property
@@ -87,7 +87,11 @@ async def plan(
     facts: copies.Facts,
     warn: Callable[[str], None],
 ) -> list[Transfer]:
-    """Return the copies that the program's mounts require, or raise a `ResourceError`."""
+    """List the file copies that are needed because services mount new volumes at existing paths.
+
+    Raise a `ResourceError` if files cannot be copied and `allowDataLoss` does not permit the
+    loss.
+    """
     wanted = client.planned_mounts
     services = list_affected(client, facts.services)
     planned: dict[str, Transfer] = {}
@@ -134,7 +138,7 @@ async def refuse_uncopied(
 
 
 def list_released(transfers: Sequence[Transfer], wanted: Wanted) -> set[str]:
-    """List the volumes and bind mounts that no service needs once these copies are made."""
+    """List the old volumes and bind mounts that no service needs once their files are copied."""
     return {transfer.old.data for transfer in transfers} - _list_sources(wanted)
 
 
@@ -144,9 +148,9 @@ def _find_obstacle(
     wanted: Wanted,
     filled: Collection[str],
 ) -> str:
-    """Return why the files cannot be copied, or an empty string if they can.
+    """Return why a mount's files cannot be copied to its new volume; empty if they can.
 
-    `filled` lists the volumes that already receive other files.
+    `filled` lists the volumes that are already the destination of another copy.
     """
     volume = transfer.new.data
     if not transfer.services <= wanted.keys():
@@ -227,14 +231,17 @@ def _advise_on_mount(change: mounts.Change, spec: ApiObject) -> str:
 
 
 def _list_others(facts: copies.Facts, transfer: Transfer) -> list[ApiObject]:
-    """List the live services that take no part in a transfer."""
+    """List the swarm's services other than those that switch to the new volume."""
     return [
         item for item in facts.services if Service(item).name not in transfer.services
     ]
 
 
 def _is_target_mounted(facts: copies.Facts, transfer: Transfer) -> bool:
-    """True if another service already mounts a transfer's new volume."""
+    """True if the destination volume of a file copy is already mounted by another service.
+
+    The services whose files are being copied do not count.
+    """
     others = _list_others(facts, transfer)
     return any(transfer.new.data in homes.list_volumes(service) for service in others)
 
@@ -246,7 +253,7 @@ def _describe_source(change: mounts.Change) -> str:
 
 
 def _name_source(change: mounts.Change) -> str:
-    """Return the name of a path's old source in `allowDataLoss`."""
+    """Return the name that `allowDataLoss` must list to permit losing a mount's old files."""
     if mounts.is_anonymous(change.old.data):
         return mounts.make_volume_name(change.service, change.path)
     return change.old.data
@@ -268,7 +275,11 @@ async def _observe(
     wanted: Wanted,
     warn: Callable[[str], None],
 ) -> list[Transfer]:
-    """List the switches of storage that have no consent, starting with those that have files."""
+    """List the mounts whose source changes, and inspect the files in the old and new sources.
+
+    Mounts whose old source has files come first. A change that `allowDataLoss` permits is
+    omitted with a warning.
+    """
     anonymous = await anonymous_volumes.list_guarded(client, facts, services)
     groups: dict[tuple[mounts.Location, mounts.Location], list[mounts.Change]] = {}
     for service in services:
@@ -314,7 +325,10 @@ def _list_changes(
     wanted: Wanted,
     anonymous: Sequence[anonymous_volumes.Volume],
 ) -> Iterator[mounts.Change]:
-    """List a live service's changed paths. A removed service may have been renamed."""
+    """List the container paths of a deployed service whose volume or bind mount changes.
+
+    A removed service is compared with the new services, because it may have been renamed.
+    """
     if data_loss.has_node_data(live, facts.nodes):
         return
     if spec := wanted.get(live["Name"]):
@@ -337,7 +351,10 @@ def _list_successors(
     services: Sequence[ApiObject],
     removed: ApiObject,
 ) -> Iterator[ApiObject]:
-    """List the new services that may be a removed one, if it or its application is renamed."""
+    """List the new services that may be a removed service under a new name.
+
+    Either the service or its application may have been renamed.
+    """
     live = {service["Spec"]["Name"] for service in services}
     application = names.get_stack(removed.get("Labels"))
     was_declared = removed["Name"] in client.former_services

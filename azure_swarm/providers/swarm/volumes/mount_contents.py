@@ -22,7 +22,10 @@ async def find_sources(
     location: mounts.Location,
     users: Sequence[ApiObject],
 ) -> dict[str, Content]:
-    """Find the files that services use at a location, by host or `data_loss.DISK`."""
+    """Return the size and fingerprint of the files in the volume or folder that a mount used.
+
+    The result is keyed by host name, or by `data_loss.DISK` for the data disk.
+    """
     if location.kind is homes.Kind.DISK:
         return {data_loss.DISK: await _probe_disk(client, facts, location) or UNKNOWN}
     is_plain = disk.is_plain(location.mount)
@@ -49,7 +52,12 @@ async def find_targets(
     facts: copies.Facts,
     location: mounts.Location,
 ) -> dict[str, Content]:
-    """Find the files that a volume on the data disk has, or would receive from a host."""
+    """Check whether the destination volume of a file copy already contains files.
+
+    Return their size and fingerprint, keyed by `data_loss.DISK` or by host name. A host's local
+    volume of the same name counts, because `up` would move it to the data disk. The result is
+    empty if the destination is not on the data disk.
+    """
     if location.kind is not homes.Kind.DISK:
         return {}
     found = await _probe(client, facts, location.data, location.subpath)
@@ -79,7 +87,7 @@ async def _probe(
     root: str,
     subpath: str,
 ) -> dict[str, Content]:
-    """Run `HostDisk.probe` on all reachable hosts, and return the results by host."""
+    """Return the size and fingerprint of a folder's or volume's files on each reachable host."""
     found = {}
 
     async def ask(host: str) -> None:

@@ -18,9 +18,10 @@ async def perform(
     transfer: mount_changes.Transfer,
     services: Sequence[ApiObject],
 ) -> None:
-    """Make a copy on the host that has the data disk, while the transfer's services are paused.
+    """Copy a mount's files to its new volume on the data disk, while its services are paused.
 
-    The paused specs get the new mount at once, so no rollback returns to the old files.
+    The paused services get the new mount immediately, so that a rollback cannot return them to
+    the old files.
     """
     source = transfer.old.data
     volume = transfer.new.data
@@ -55,7 +56,7 @@ def _describe_result(
 
 
 def _switch(transfer: mount_changes.Transfer, spec: dict[str, Any]) -> None:
-    """Mount the new volume at the transfer's paths, and no longer where it was empty."""
+    """Edit a service spec to mount the new volume only at the paths whose files were copied."""
     volume = transfer.new.data
     kept = [mount for mount in Service(spec).mounts if mount.get("Source") != volume]
     own = [change for change in transfer.changes if change.service == spec["Name"]]

@@ -20,7 +20,11 @@ async def check_plan(
     moving: Collection[str],
     warn: Callable[[str], None],
 ) -> frozenset[str]:
-    """Check the program's mounts and hosts for data loss, and return the hosts that it removes."""
+    """Check that an update's changes to mounts and hosts lose no data.
+
+    Return the names of the hosts that the update removes. Raise a `ResourceError` for any loss
+    that `allowDataLoss` does not permit.
+    """
     facts = await copies.read_swarm(client)
     transfers = await mount_changes.plan(client, facts, warn)
     affected = mount_changes.list_affected(client, facts.services)
@@ -41,10 +45,11 @@ async def check_change(
     warn: Callable[[str], None],
     transfers: Sequence[mount_changes.Transfer] = (),
 ) -> frozenset[str]:
-    """Check a change of hosts for data loss, and return the hosts that it removes.
+    """Check that removing or changing hosts loses no data, and return the removed hosts.
 
-    The `moving` volumes and the `transfers` are copied before any host is deleted.
-    Raises a `ResourceError` for any loss that `allowDataLoss` does not permit.
+    `moving` lists the volumes that move to the data disk, and `transfers` the mounts whose
+    files are copied to new volumes. Both happen before any host is deleted. Raises a
+    `ResourceError` for any loss that `allowDataLoss` does not permit.
     """
     facts = await copies.read_swarm(client)
     leaving = frozenset(data_loss.list_leaving(facts.nodes, before, after))

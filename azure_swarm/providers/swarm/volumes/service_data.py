@@ -56,9 +56,10 @@ async def check_paths(
     spec: ApiObject,
     awaiting_copies: Collection[str] = (),
 ) -> None:
-    """Raise a `ResourceError` if a new spec would take files away from a container path.
+    """Raise a `ResourceError` if a service's new spec would lose the files at a container path.
 
-    In a preview, `awaiting_copies` names the services whose mounts `Swarm` has checked.
+    In a preview, `awaiting_copies` names the services whose mount changes the `Swarm` resource
+    has already checked. Their files need not be copied yet.
     """
     if kit.contains_unknown([name, Service(spec).mounts]):
         return
@@ -84,7 +85,10 @@ async def check_paths(
 
 
 def _ends_tasks(spec: ApiObject, live: ApiObject) -> bool:
-    """True if a new spec restarts or removes a service's task, or ends the guard of its files."""
+    """True if a new spec restarts a service's task, changes its mode, or scales it away from 1.
+
+    Scaling up counts, because only single-task services have their anonymous volumes protected.
+    """
     wanted = Service(spec)
     if wanted.mode != Service(live).mode or wanted.tasks.high != 1:
         return True
@@ -92,7 +96,7 @@ def _ends_tasks(spec: ApiObject, live: ApiObject) -> bool:
 
 
 async def _read_service(client: SwarmClient, name: str) -> copies.Facts:
-    """Read the facts about one service, if it existed when this run first listed the services."""
+    """Read a service, its tasks and the nodes, if it was in this run's first list of services."""
     for listed in await client.read_shared("/services", math.inf):
         if listed["Spec"]["Name"] == name:
             found = await ignore_missing(convergence.read_service(client, listed["ID"]))
@@ -113,7 +117,10 @@ async def warn_of_anonymous(
 
 
 async def _set_owners(client: SwarmClient, spec: ApiObject) -> None:
-    """Give a service's numeric user its empty volumes, if Docker copies no owner from the image."""
+    """Make a service's numeric `user` the owner of its empty `nocopy` volumes on the data disk.
+
+    Without `nocopy`, Docker takes the owner from the image.
+    """
     owner = mounts.find_owner(Service(spec).container.get("User"))
     for mount in Service(spec).volumes if owner and disk.follows(spec) else ():
         is_writable = disk.is_plain(mount) and not mount.get("ReadOnly")
