@@ -311,7 +311,10 @@ def test_only_a_promotion_reads_a_stack_with_another_passphrase(ada):
     assert "swarm:index:ImageCopy" in state
     assert "StackReference" not in state
     assert unpromoted.code
-    assert "notes_api that the promoted release 2 of stack test runs" in unpromoted.text
+    assert (
+        "notes_api, because the promoted release 2 of stack test does not run it"
+        in unpromoted.text
+    )
 
 
 def test_images_from_cannot_name_a_stack_with_another_passphrase(ada):

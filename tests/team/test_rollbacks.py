@@ -300,7 +300,8 @@ def test_after_a_partly_failed_up_the_last_good_release_returns(pair, defaults):
     pair.release("v2")
     pair.code("v3", "api")
     pair.code("broken")
-    assert "azure-swarm rollback" in pair.run("up --yes").last
+    ending = pair.run("up --yes").text.partition("Serving now:")[2]
+    assert "last good release, run 'azure-swarm rollback --cloud azure'" in ending
 
     pair.must("rollback --yes")
     pair.must("rollback --yes")

@@ -25,8 +25,20 @@ def show(
         terminal.log(screen.fit(runner.describe_failure("update")))
         _suggest_alternatives(stack, report)
         _show_running(stack)
-        goal = "To continue" if runner.is_interrupted else "After fixing the cause"
-        terminal.log(f"{goal}, run '{_make_retry(stack, request, runner)}'.")
+        _suggest_retry(stack, request, runner)
+
+
+def _suggest_retry(
+    stack: Stack, request: requests.Request, runner: runners.Summary
+) -> None:
+    retry = _make_retry(stack, request, runner)
+    full_update = f"'{stack.hints.make('up')}'"
+    if runner.is_interrupted:
+        terminal.log(f"To continue, run '{retry}'.")
+    elif request.application and any(full_update in error for error in runner.errors):
+        terminal.log(f"To deploy all applications, run {full_update}.")
+    else:
+        terminal.log(f"After fixing the cause, run '{retry}'.")
 
 
 def _make_retry(
