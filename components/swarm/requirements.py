@@ -168,21 +168,20 @@ def _describe_service(
 ) -> dict[str, Any]:
     """Return the parts of a service spec that shared resources depend on."""
     service = Service(spec)
-    template = spec["TaskTemplate"]
     parts: dict[str, Any] = {}
     if service.ports:
         # The hosts that serve a port in host mode are the load balancer's backends.
-        has_host_port = any(port.get("PublishMode") == "host" for port in service.ports)
-        placement = template.get("Placement") if has_host_port else None
+        has_host_port = "host" in service.publish_modes
+        placement = service.placement if has_host_port else None
         parts["published ports"] = [
             service.labels.get(applications.READY_LABEL),
             placement,
         ]
     if service.mounts:
         parts["mounts"] = [mounts.extract(spec), service.name in parsed.on_disk]
-    if reserved := template.get("Resources", {}).get("Reservations"):
+    if reserved := service.reservations:
         # The default update order depends on the capacity that other applications leave.
-        parts["reservations"] = [reserved, spec.get("UpdateConfig", {}).get("Order")]
+        parts["reservations"] = [reserved, service.update.get("Order")]
 
     labels = {**service.container.get("Labels", {}), **service.labels}
     routing = {key: labels[key] for key in labels if key.lower().startswith("traefik.")}

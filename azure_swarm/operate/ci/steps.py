@@ -72,7 +72,7 @@ def check_approval() -> None:
     if {_get_variable("COMMIT"), _get_variable("GITHUB_SHA")} != {newest}:
         raise operate.ToolError(
             f"Only the newest commit of {branch} can go to prod. "
-            f"Use the command in the summary of {newest}."
+            f"Use the command in the GitHub Actions summary of commit {newest}."
         )
 
 

@@ -376,7 +376,7 @@ def test_the_jump_host_has_no_docker():
         ({"host_options": {}}, "host_options must be a HostOptions; got {}."),
         (
             {"sise": "x"},
-            "every input must be one of automation, availability_set, host_options, "
+            "every input must be one of automation, availability_set, compress_user_data, host_options, "
             "identity_id, ingress, network, protect, "
             "size, standby, zone; got 'sise'.",
         ),

@@ -11,6 +11,7 @@ from azure_swarm.values import UNKNOWN
 
 ROOT = pathlib.Path(__file__).parents[3]
 KNOW_THE_TEMPLATE = {
+    "azure_swarm/operate/display/service_changes.py": "names the paths of a diff",
     "azure_swarm/engine_api/views.py": "is the view",
     "azure_swarm/engine_api/automation.py": "hosts run it",
     "azure_swarm/compose/service_specs.py": "builds specs",

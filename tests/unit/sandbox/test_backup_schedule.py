@@ -208,7 +208,7 @@ def test_an_operator_who_may_assign_no_roles_gets_the_commands_for_an_owner(
     sandbox, instances, monkeypatch
 ):
     monkeypatch.setenv(rights.ASSIGNABLE_ROLES, "")
-    with pytest.raises(kit.ResourceError, match="An owner of the sub") as refusal:
+    with pytest.raises(kit.ResourceError, match="Ask an owner of the sub") as refusal:
         create()
     assert instances.list_records() == []
 

@@ -169,7 +169,7 @@ def test_the_approval_of_another_commit_deploys_nothing(runner, approved, newest
 
     assert runner.log == (
         "azure-swarm: Only the newest commit of main can go to prod. "
-        f"Use the command in the summary of {newest}.\n"
+        f"Use the command in the GitHub Actions summary of commit {newest}.\n"
     )
 
 

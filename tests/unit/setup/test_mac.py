@@ -121,6 +121,7 @@ def test_the_commands_for_azure_work(mac):
         "ssh-config",
         "completion",
         "down",
+        "YES=1",
     )
 
     assert done.returncode == 0, done.stderr

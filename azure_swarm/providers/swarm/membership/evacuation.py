@@ -355,7 +355,7 @@ async def await_drained(
         for name in jobs.values():
             warn(
                 f"Job '{name}' is still running on '{host}'. "
-                "This run is aborted if the host leaves or restarts."
+                "The job is aborted if the host leaves or restarts."
             )
 
 

@@ -121,7 +121,7 @@ def test_a_long_run_does_not_keep_its_host(provider, worker):
     assert worker.id not in provider.swarm.nodes
     assert provider.warnings == [
         "Job 'shop_job' is still running on 'worker-0'. "
-        "This run is aborted if the host leaves or restarts."
+        "The job is aborted if the host leaves or restarts."
     ]
 
 
