@@ -239,10 +239,15 @@ class VolumeDisk(pulumi.ComponentResource):
         }
         if former_hosts:
             place_args["former_hosts"] = former_hosts
+        needed = [cluster.find_node(host.host_name), managed]
+        if cluster.update.request.application:
+            # Pulumi must see the stored dependencies of a skipped resource first. After a
+            # failover, they still include the node that the disk has left.
+            needed.append(cluster)
         on_swarm = pulumi.ResourceOptions(
             parent=self,
             provider=cluster.provider,
-            depends_on=[cluster.find_node(host.host_name), managed],
+            depends_on=needed,
             retain_on_delete=True,
         )
         self.place = sdk.AttachedDisk(f"{name}-place", place_args, on_swarm)

@@ -12,7 +12,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.types import service
 from azure_swarm.releases import origins, record, storage, versions
 from tests import manual
-from tests.team import checkouts, notes
+from tests.team import checkouts, notes, outages
 from tests.team.lab import FAST, WEB
 
 SITE = {**WEB, "ports": ["80:80"]}
@@ -75,10 +75,27 @@ def read_outputs(state):
 def assert_only_web_changed(before, after, stack="dev"):
     own = {"notes_web", "notes_web-build", "notes_web-push"}
     assert list_changed(before, after) == {*own, "swarm-releases", f"notes-{stack}"}
-    old, new = read_outputs(before), read_outputs(after)
-    old_image, new_image = old["images"]["notes_web"], new["images"]["notes_web"]
+    old = read_outputs(before)
+    new = read_outputs(after)
+    old_image = old["images"]["notes_web"]
+    new_image = new["images"]["notes_web"]
     assert old_image != new_image
     assert json.loads(json.dumps(old).replace(old_image, new_image)) == new
+
+
+@pytest.mark.long
+def test_an_application_is_released_after_a_failover(lab, monkeypatch):
+    ada = lab.start({"web": WEB, "db": notes.DATABASE}, volumes=notes.VOLUMES)
+    ada.set("dev", workers="1", storageHost="worker-0")
+    ada.must("up --yes")
+    hosts = outages.Outages(lab, monkeypatch)
+    ada.must("recover --to manager-0 --yes")
+    ada.code("v2")
+
+    ada.must("up notes --yes")
+
+    assert lab.running()["web"] == "v2"
+    assert hosts.find_disk_host() == "manager-0"
 
 
 def test_the_draft_of_another_application_is_not_published(lab):
