@@ -52,7 +52,7 @@ def refuse_full_networks(
     `subnet_size` is the prefix length of networks that have no subnet in the compose files.
     """
     refusals = [
-        f"Network '{network.name}' needs {network.needed} IP addresses ({network.tasks} "
+        f"Network '{network.name}' must have {network.needed} addresses ({network.tasks} "
         f"for tasks, {network.services} for services, {network.nodes} for nodes). "
         f"Its subnet, a /{network.prefix}, has only {network.available}."
         for network in _list_networks(models, hosts, subnet_size)

@@ -37,12 +37,12 @@ def _refuse(models, subnet_size=24):
         ("deploy: {replicas: 9}", ""),
         (
             "deploy: {replicas: 10}",
-            "14 IP addresses (10 for tasks, 1 for services, 3 for nodes)",
+            "14 addresses (10 for tasks, 1 for services, 3 for nodes)",
         ),
         ("deploy: {replicas: 10, endpoint_mode: dnsrr}", ""),
         (
             "deploy: {replicas: 11, endpoint_mode: dnsrr}",
-            "14 IP addresses (11 for tasks, 0 for services, 3 for nodes)",
+            "14 addresses (11 for tasks, 0 for services, 3 for nodes)",
         ),
         (
             "deploy: {replicas: 11, placement: {constraints: [node.hostname == worker-0]}}",
@@ -58,7 +58,7 @@ def test_tasks_services_and_nodes_have_an_address_each(tmp_path, service, needs)
     )
 
     expected = (
-        f"Network 'shop_default' needs {needs}. Its subnet, a /28, has only 13."
+        f"Network 'shop_default' must have {needs}. Its subnet, a /28, has only 13."
         if needs
         else ""
     )
@@ -74,7 +74,7 @@ def test_published_services_share_the_ingress_network(tmp_path):
 
     assert _refuse(models, 23) == ""
     assert _refuse(models) == (
-        "Network 'ingress' needs 255 IP addresses (250 for tasks, 2 for services, "
+        "Network 'ingress' must have 255 addresses (250 for tasks, 2 for services, "
         "3 for nodes). Its subnet, a /24, has only 253."
     )
 
@@ -86,7 +86,9 @@ def test_ports_in_host_mode_need_no_address_on_the_ingress_network(tmp_path):
         f"services: {{a: {{image: a, ports: [{port}], deploy: {{mode: global}}}}}}",
     )
 
-    assert _refuse(models, 29).startswith("Network 'shop_default' needs 7 IP addresses")
+    assert _refuse(models, 29).startswith(
+        "Network 'shop_default' must have 7 addresses"
+    )
 
 
 @pytest.mark.parametrize(
@@ -126,5 +128,5 @@ def test_the_program_refuses_a_full_network(tmp_path):
     )
 
     assert samples.refusal_of(program).startswith(
-        "Network 'shop_default' needs 7 IP addresses"
+        "Network 'shop_default' must have 7 addresses"
     )
