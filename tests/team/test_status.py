@@ -50,7 +50,12 @@ def test_the_line_follows_a_release_a_rollback_and_a_failed_fix(ada):
 
     ada.code("typo")
     assert ada.run("up --yes").code
-    assert read_line(ada).startswith("Not healthy: the last update failed to deploy")
+    verdict, advice, *_ = ada.must("status").stdout.splitlines()
+    assert verdict.startswith("Not healthy: the last update failed to deploy")
+
+    ada.code("fixed")
+    ada.must(advice.split("'")[1].removeprefix("azure-swarm") + " --yes", cloud=None)
+    assert read_line(ada).startswith("Healthy.")
 
 
 def test_a_partly_failed_release_is_not_healthy_until_it_is_rolled_back(ada):

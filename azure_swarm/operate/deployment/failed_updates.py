@@ -56,7 +56,7 @@ def _make_retry(
         "BUILD": request.build,
     }
     given = {name: value for name, value in options.items() if value}
-    return stack.hints.make("up", **given)
+    return stack.hints.make("up", **given).replace(" --application ", " ")
 
 
 def _suggest_alternatives(stack: Stack, report: pulumi_cli.Report) -> None:

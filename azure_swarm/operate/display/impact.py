@@ -35,6 +35,8 @@ class Cost:
     """The monthly cost on Azure before and after an update."""
 
     currency: str
+    region: str
+    """The region of the price list, which may differ from that of the stack."""
     before: float
     after: float
     unpriced: Sequence[str]
@@ -160,6 +162,7 @@ def estimate_cost(steps: _Steps, prices: Mapping[str, Any]) -> Cost:
             after += _list_costs(step, step.new or remaining, prices)
     return Cost(
         currency=prices["currency"],
+        region=prices["region"],
         before=round(costs.add_up(cost.month for cost in before), 2),
         after=round(costs.add_up(cost.month for cost in after), 2),
         unpriced=sorted({cost.item for cost in before + after if cost.month is None}),

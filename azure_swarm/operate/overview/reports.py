@@ -46,7 +46,12 @@ def describe(stack: Stack, *, as_json: bool) -> tuple[str, int]:
             verdict.make_report() | status.make_report(outputs, seen), indent=2
         )
     else:
-        text = f"{verdict.make_line()}\n\n{status.make_text(outputs, seen)}"
+        lines = [verdict.make_line()]
+        if live.failed:
+            lines.append(
+                f"Fix or revert the change, and run '{stack.hints.make('up')}'."
+            )
+        text = "\n".join([*lines, "", status.make_text(outputs, seen)])
     return text, deployed.get_exit_code(seen)
 
 

@@ -54,7 +54,9 @@ def test_the_inputs_of_an_environment_are_the_settings_but_those_that_the_page_n
 ):
     taken = schema["resources"]["azure-swarm:index:Environment"]["inputProperties"]
     settings = environments.read_schema()
-    (paragraph,) = re.findall(r"It does not support the settings .*?\n\n", _PAGE, re.DOTALL)
+    (paragraph,) = re.findall(
+        r"It does not support the settings .*?\n\n", _PAGE, re.DOTALL
+    )
 
     assert taken.keys() <= settings.keys()
     assert settings.keys() - taken.keys() == set(re.findall(r"`(\w+)`", paragraph))

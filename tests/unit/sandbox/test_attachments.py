@@ -228,7 +228,9 @@ def test_an_attachment_waits_for_that_of_a_killed_run(cloud):
 def test_an_operation_that_does_not_end_is_named(cloud):
     cloud.seconds["PATCH"] = 3600
 
-    with pytest.raises(resource_manager.RequestRefused, match="new did not finish within"):
+    with pytest.raises(
+        resource_manager.RequestRefused, match="new did not finish within"
+    ):
         run(cloud.disk.attach(_NEW))
 
 
