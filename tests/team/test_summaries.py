@@ -120,6 +120,17 @@ def test_the_announced_restarts_are_the_real_restarts(
     assert has_restarted == (action == "restart") == bool(plan["downtime"])
 
 
+def test_a_new_volume_causes_no_downtime_of_the_other_database(fast_lab, ada):
+    second = notes.DATABASE | {"volumes": ["more:/var/lib/mysql"]}
+    ada.compose(make_services() | {"second": second}, volumes={"data": {}, "more": {}})
+    tasks = fast_lab.tasks("notes_db")
+
+    plan = ada.must("up --yes --json").json["plan"]
+
+    assert fast_lab.tasks("notes_db") == tasks
+    assert plan["downtime"] == {}
+
+
 def test_json_is_the_only_output_on_stdout_after_a_success_and_a_failure(ada):
     ada.code("v2")
     commit = ada.commit()

@@ -56,7 +56,7 @@ def predict_downtime(steps: _Steps) -> dict[str, str]:
             downtime[step.name] = "Traffic through it stops while it is replaced."
 
     for step in steps:
-        if step.token == tokens.DISK and {"host", "diskId"} & {*step.paths}:
+        if step.token == tokens.DISK and _is_moved(step):
             for name in step.old["services"]:
                 downtime[name] = "It stops while the data disk moves."
     return {name: reason for name, reason in sorted(downtime.items()) if reason}
@@ -67,6 +67,13 @@ def _list_moved_ports(steps: _Steps) -> list[str]:
         [step for step in steps if step.token == tokens.SERVICE]
     )
     return [f"port {moved.port}" for moved in opened & closed]
+
+
+def _is_moved(disk: events.Step) -> bool:
+    # The diff also names the host if the provider only has to add a volume there.
+    if disk.operation == "update":
+        return bool(disk.old["host"] != disk.new["host"])
+    return disk.operation == "replace"
 
 
 def _is_drained(node: events.Step) -> bool:
