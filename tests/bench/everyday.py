@@ -176,7 +176,7 @@ def measure_one_line(notes: Notes) -> list[Result]:
     finally:
         subprocess.run(["docker", "image", "rm", image], capture_output=True)
 
-    what = "a changed line of a service with two tasks, until `up` ends and it answers"
+    what = "a changed line of a service with two tasks, until `up` ends and the service responds"
     baseline = "`docker build`, `docker push`, and `docker service update` over SSH"
     return [Result("one-line", Figure(what, ours), Figure(baseline, by_hand), 1.3)]
 
@@ -301,7 +301,7 @@ def measure_disk_move(notes: Notes) -> list[Result]:
         notes.configure(storageHost=target)
         ours.append(notes.time_outage(lambda: notes.run("azure-swarm", "up")))
 
-    what = "without an answer while `up` moves PostgreSQL to a host without its image"
+    what = "the downtime while `up` moves PostgreSQL to a host without its image"
     baseline = (
         "the same while it stops, its disk is detached and attached, and it starts"
     )

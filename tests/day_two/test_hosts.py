@@ -93,7 +93,7 @@ def test_a_new_manager_dies_while_it_joins(scenarios):
         with env.running_up() as run:
             # A second later it would be the second manager, and without it the first
             # one has no quorum.
-            run.wait_for_output(f"manager-1-{generation}: booted")
+            run.wait_for_output(f"manager-1-{generation}-ready created")
             environment.docker("rm", "--force", env.find("manager-1"))
             code, _ = run.finish()
         env.make("refresh")

@@ -296,7 +296,8 @@ class Environment:
         log = self.folder.parent / "running-up.log"
         with log.open("w") as output:
             process = subprocess.Popen(
-                self._as_user(self._call_make(["up"])),
+                # Tests wait for progress messages, which the summary shows only rarely.
+                self._as_user(self._call_make(["up", "VERBOSE=1"])),
                 cwd=self.folder,
                 env=self.variables,
                 stdout=output,

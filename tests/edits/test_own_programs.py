@@ -363,7 +363,7 @@ def test_up_shows_each_cluster(run, monkeypatch, capsys):
     monkeypatch.setattr(endpoints, "probe_all", answer)
     monkeypatch.setattr(deployed, "_wait_for_sites", skip_sites)
 
-    assert run("up") == 0
+    assert run("up", verbose=True) == 0
 
     east, _, west = capsys.readouterr().out.partition("Cluster west:")
     assert ("east-manager-0" in east, "west-manager-0" in east) == (True, False)

@@ -261,7 +261,7 @@ def test_prod_is_previewed_on_azure_and_changed_only_with_consent(
     preview = operator.run("azure-swarm", "preview", *prod)
     refusals = [operator.start("azure-swarm", word, *prod) for word in ("up", "down")]
 
-    assert "azure-native:compute:VirtualMachine manager-2-" in preview
+    assert "Create    host manager-2: manager-2-" in preview
     assert [done.returncode != 0 and "--yes" in done.stderr for done in refusals] == [
         True,
         True,

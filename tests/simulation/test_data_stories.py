@@ -261,7 +261,7 @@ def test_replicas_that_are_tied_to_the_storage_host_share_the_disk():
     story.resize("manager-0")
     story.up(db={"constraint": TIE})
 
-    assert f"by the constraint '{TIE}'" in refusal
+    assert f"by adding the constraint '{TIE}'" in refusal
     running = story.volumes.list_running("shop_db")
     seen = [container.mounts[0].folder.rows[: len(rows)] for _, container in running]
     assert seen == [rows, rows]

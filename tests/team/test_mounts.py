@@ -23,7 +23,7 @@ def test_a_bind_mount_that_becomes_a_volume_survives_the_next_resize(fast_lab):
     story = Story(fast_lab, hosts, db=service("/srv/pg:/data", deploy=ON_WORKER))
     story.ada.set("dev", workerSize=LARGER)
 
-    assert "use a named volume" in story.first
+    assert "Use a named volume" in story.first
     assert "mount a named volume 'pg' instead" in story.refuse()
     with story.keeping():
         output = story.up(db=service("pg:/data", deploy=ON_WORKER))

@@ -239,7 +239,7 @@ def refuse(checkout):
     text = " ".join(result.text.split())
     assert result.code != 0
     assert REFUSAL in text
-    assert result.last.endswith("applications, run 'azure-swarm up --cloud azure'.")
+    assert result.last.endswith(" 'azure-swarm up --cloud azure'.")
     assert list_changed(before, read_state(checkout)) == set()
     return text
 

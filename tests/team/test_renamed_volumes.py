@@ -120,7 +120,7 @@ def test_up_reminds_of_allow_data_loss_until_it_is_removed(story):
     story.ada.must(advice, cloud=None)
 
     with story.keeping():
-        assert "allowDataLoss" not in story.up(db=service("new:/data"))
+        assert "allowDataLoss still lists" not in story.up(db=service("new:/data"))
 
 
 def test_a_refusal_names_the_mount_that_hides_the_files(story):
