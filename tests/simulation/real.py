@@ -36,8 +36,8 @@ cd '{folder}'
 echo $$ >pid
 case "$1 $2" in
 "stack select") exec '{pulumi}' "$@" {flags} 2>>output ;;
-up\ * | refresh\ * | destroy\ *) exec '{pulumi}' "$@" {options} {flags} >>output 2>&1 ;;
-preview\ *) exec '{pulumi}' "$@" {options} {flags} ;;
+refresh\ * | destroy\ *) exec '{pulumi}' "$@" {options} {flags} >>output 2>&1 ;;
+up\ * | preview\ *) exec '{pulumi}' "$@" {options} {flags} ;;
 esac
 exec '{pulumi}' "$@" {flags}
 """
