@@ -242,7 +242,7 @@ def test_ci_finds_no_difference_after_a_killed_up(scenarios):
 def test_scripts_get_the_findings(scenarios):
     scenarios.settle(workers=3)
 
-    runbooks.follow(scenarios.env, "docs/troubleshooting.md#ask-the-doctor")
+    runbooks.follow(scenarios.env, "docs/troubleshooting.md#diagnose-a-problem")
 
 
 def test_the_sandbox_shows_the_logs_of_the_load_balancer(scenarios):
