@@ -123,6 +123,8 @@ class Record:
     promotion: Promotion | None = None
     checkout: str = ""
     """The commit whose settings were deployed last. The images may be from another one."""
+    deployed_with: str = ""
+    """The version of azure-swarm that ran the last update; empty before 0.3.0."""
     platform: str = ""
     """The platform that the images in `services` were built for."""
     declared: list[str] = dataclasses.field(default_factory=list)

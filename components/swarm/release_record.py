@@ -3,11 +3,13 @@
 import asyncio
 import dataclasses
 import pathlib
+import re
 from collections.abc import Collection, Sequence
 from typing import Any
 
 import pulumi
 
+import azure_swarm
 from azure_swarm import compose, failures, plugins
 from azure_swarm.components import inputs, last_update
 from azure_swarm.providers.swarm import sdk
@@ -117,10 +119,11 @@ def read_record(swarm: str) -> record.Record:
 def begin_update(swarm: str) -> Update:
     """Load a cluster's release record, and apply the options of the current `up` or `promote`.
 
-    Warn if the checkout is missing a deployed commit. Raise a `ComponentError` if the record's
-    format is unknown.
+    Warn if the checkout or azure-swarm is older than the last deployment. Raise a
+    `ComponentError` if the record's format is unknown.
     """
     stored = read_record(swarm)
+    _warn_of_downgrade(stored.deployed_with)
     request = requests.read()
     if not request.covers(swarm):
         request = dataclasses.replace(request, promotion=None)
@@ -135,6 +138,21 @@ def begin_update(swarm: str) -> Update:
         update.check_project(release.origin.commit if release else "")
         update.check_project(stored.checkout)
     return update
+
+
+def _warn_of_downgrade(deployed: str) -> None:
+    installed = azure_swarm.__version__
+    if _parse_version(installed) < _parse_version(deployed):
+        pulumi.warn(
+            f"This stack was last deployed with azure-swarm {deployed}, but you are running "
+            f"{installed}. Unless you intend a downgrade, install {deployed} first. If a "
+            "colleague has upgraded the project, pull their change of requirements.txt."
+        )
+
+
+def _parse_version(version: str) -> list[int]:
+    """Return the major, minor and patch numbers, ignoring a suffix such as `rc1`."""
+    return [int(number) for number in re.findall(r"\d+", version)[:3]]
 
 
 def _warn_of_missing(checkout: str, commit: str) -> None:
@@ -197,6 +215,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         if not is_partial:
             stored.checkout = self._checkout.commit
             stored.baseline = await self._choose_baseline()
+        stored.deployed_with = azure_swarm.__version__
         earlier_tasks = asyncio.all_tasks()
         self.register_outputs(storage.encode(stored, pulumi.Output.secret))
         if is_partial:

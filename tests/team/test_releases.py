@@ -252,6 +252,32 @@ def test_a_newer_format_is_refused_with_the_version_to_install(ada, monkeypatch)
     assert ada.lab.running() == {"web": "v2"}
 
 
+def test_a_stack_records_the_version_that_deployed_it(ada, monkeypatch):
+    monkeypatch.setattr("azure_swarm.__version__", "0.9.0")
+    ada.code("v2")
+    ada.pulumi(notes.PLAIN_UP)
+    monkeypatch.setattr("azure_swarm.__version__", "0.10.0")
+
+    # A rollback changes services, but does not upgrade the stack.
+    ada.must("rollback --yes")
+    assert "Last deployed with azure-swarm 0.9.0" in ada.must("status").stdout
+
+    assert "downgrade" not in ada.must("up --yes").text
+    assert ada.must("status --json").json["deployed_with"] == "0.10.0"
+
+
+def test_an_older_version_warns_before_it_downgrades_a_stack(ada, monkeypatch):
+    monkeypatch.setattr("azure_swarm.__version__", "0.10.0")
+    ada.must("up --yes")
+    monkeypatch.setattr("azure_swarm.__version__", "0.9.0")
+
+    warning = " ".join(ada.must("preview").text.split())
+    monkeypatch.setattr("azure_swarm.__version__", "0.10.0")
+
+    assert "deployed with azure-swarm 0.10.0, but you are running 0.9.0" in warning
+    assert "downgrade" not in ada.must("preview").text
+
+
 def test_services_outside_compose_files_are_in_the_same_releases(fast_lab):
     ada = fast_lab.start({"web": WEB})
     program = """

@@ -26,6 +26,8 @@ class LiveReleases:
     failed: Sequence[str] = ()
     """The services that the last update failed to deploy, unless a rollback followed."""
     is_readable: bool = True
+    deployed_with: str = ""
+    """The version of azure-swarm that ran the last update, if it is recorded."""
 
 
 def read(stack: Stack, swarm: Swarm, listed: Mapping[str, Any]) -> LiveReleases:
@@ -56,7 +58,11 @@ def read(stack: Stack, swarm: Swarm, listed: Mapping[str, Any]) -> LiveReleases:
     }
     modified = set(record.list_changed(expected, running)) - set(survey.list_one_off())
     return LiveReleases(
-        common, by_application, sorted(modified), _list_failed(stack, stored)
+        common,
+        by_application,
+        sorted(modified),
+        _list_failed(stack, stored),
+        deployed_with=stored.deployed_with,
     )
 
 

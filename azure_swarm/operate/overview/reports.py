@@ -51,6 +51,8 @@ def describe(stack: Stack, *, as_json: bool) -> tuple[str, int]:
             lines.append(
                 f"Fix or revert the change, and run '{stack.hints.make('up')}'."
             )
+        if live.deployed_with:
+            lines.append(f"Last deployed with azure-swarm {live.deployed_with}.")
         text = "\n".join([*lines, "", status.make_text(outputs, seen)])
     return text, deployed.get_exit_code(seen)
 

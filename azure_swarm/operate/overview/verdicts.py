@@ -47,6 +47,7 @@ class Verdict:
                 name: _report_release(releases[name], name) for name in releases
             },
             "modified": self.live.modified,
+            "deployed_with": self.live.deployed_with or None,
             "url": self.url or None,
         }
 
