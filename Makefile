@@ -66,7 +66,7 @@ run_azure := env PULUMI_OPTION_SUPPRESS_OUTPUTS=true VIRTUAL_ENV="$(CURDIR)/.ven
 
 .DEFAULT_GOAL := help
 .PHONY: $(commands) help setup completion goldens check unit test test-smoke smoke test-ci test-long test-all test-edits test-suites \
-	test-kernel test-boot test-day-two test-engines test-disasters fuzz simulate bench mutants lock audit-deps
+	test-release test-kernel test-boot test-day-two test-engines test-disasters fuzz simulate bench mutants lock audit-deps
 
 # In a new clone, install the Python packages at the same time as the rest, and not before it.
 up preview: $(if $(wildcard .venv),,setup)
@@ -115,13 +115,17 @@ test-smoke:
 test-ci: test ## Run `test` and the other test suites, without the long proofs (45 to 70 minutes)
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked='not long'
 
-test-long: setup ## Run the tests with the mark `long` (over an hour)
+test-long: setup ## Run the tests with the mark `long` (several hours)
 	@azure_swarm/sandbox/images/build blobs
 	@tools/setup/judge registry >/dev/null
 	@$(MAKE) --no-print-directory unit marked=long
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked=long
 	@$(MAKE) --no-print-directory test-kernel
 	@$(MAKE) --no-print-directory test-boot
+
+test-release: setup ## Run every suite that CI omits, and resume after an interruption (many hours; LIST=1: only list the results; ONLY=day-two: one suite; AGAIN=1: repeat passed cases)
+	@env -u MAKEFLAGS -u ONLY -u LIST -u AGAIN $(python) -m tests.release $(addprefix --suite=,$(call typed,ONLY)) \
+		$(if $(call typed,LIST),$(call flag,LIST,--list)) $(if $(call typed,AGAIN),$(call flag,AGAIN,--again))
 
 test-all: test-ci test-long ## Run `test-ci` and `test-long`
 

@@ -1,23 +1,29 @@
-"""Identifies the commit and the machine of a measurement, and locates its pages."""
+"""Identifies the commit and the machine of a measurement, and writes it into a page."""
 
 import os
 import pathlib
 import platform
 import re
 import subprocess
+from collections.abc import Sequence
 
 from tests import checkout
 
 RESULTS_VARIABLE = "RELEASE_RESULTS_CHECKOUT"
 RESULTS_ROOT = pathlib.Path(os.environ.get(RESULTS_VARIABLE, checkout.ROOT))
 """The checkout that receives results. The release tests run in temporary clones of it."""
+_RUN = re.compile(r"^- Commit (.*) ran on (.*)\.\n", re.MULTILINE)
 
 
 def describe_commit() -> str:
     """Return the commit under test, and say so if its code has uncommitted changes."""
     commit = _git("rev-parse", "--short=8", "HEAD")
-    changes = _git("status", "--porcelain", "--", ":!*.md", ":!*.tsv")
-    return f"{commit} with local changes" if changes else commit
+    return f"{commit} with local changes" if has_local_changes() else commit
+
+
+def has_local_changes() -> bool:
+    """Return whether any file except pages and results differs from the commit."""
+    return bool(_git("status", "--porcelain", "--", ":!*.md", ":!*.tsv"))
 
 
 def describe_machine() -> str:
@@ -29,6 +35,25 @@ def describe_machine() -> str:
         f"{os.cpu_count()} cores ({model[1] if model else platform.machine()}), "
         f"{memory:.0f} GB of memory"
     )
+
+
+def write_row(page: pathlib.Path, name: str, cells: Sequence[str]) -> None:
+    """Replace a table row, with the commit in its last cell.
+
+    The page ends with a list of the machines on which the rows' commits ran.
+    """
+    commit = describe_commit()
+    row = f"| {' | '.join([name, *cells, commit])} |"
+    pattern = rf"(?m)^\| {re.escape(name)} \|.*$"
+    text, count = re.subn(pattern, lambda _: row, page.read_text())
+    assert count == 1, f"{page} needs exactly one row for '{name}'."
+
+    runs = {*_RUN.findall(text), (commit, describe_machine())}
+    text = _RUN.sub("", text)
+    for run_commit, machine in sorted(runs):
+        if f"| {run_commit} |" in text:
+            text += f"- Commit {run_commit} ran on {machine}.\n"
+    page.write_text(text)
 
 
 def _git(*arguments: str) -> str:

@@ -14,7 +14,7 @@ import subprocess
 import textwrap
 from collections.abc import Sequence
 
-from tests import checkout
+from tests import measurement
 from tests.bench.figures import Figure, Result
 from tests.e2e import environment
 from tests.sandbox import pulumi_project
@@ -31,18 +31,12 @@ _HEAD = """\
 
 def describe_conditions() -> str:
     """Return the commit, date, hardware and versions of a run that is about to start."""
-    git = ["git", "describe", "--always", "--exclude=*", "--dirty= with local changes"]
-    commit = subprocess.check_output(git, cwd=checkout.ROOT, text=True).strip()
     load = os.getloadavg()[0]
-    processors = pathlib.Path("/proc/cpuinfo").read_text()
-    model = re.search(r"^model name\s*: (.*)", processors, re.MULTILINE)
-    memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
     docker = environment.docker("version", "--format", "{{.Server.Version}}")
     pulumi = subprocess.check_output([pulumi_project.PULUMI, "version"], text=True)
     return (
-        f"One run of commit {commit} on {datetime.date.today()}: "
-        f"{os.cpu_count()} cores ({model[1] if model else platform.machine()}), "
-        f"{memory:.0f} GB of memory, a load of {load:.1f} at the start. "
+        f"One run of commit {measurement.describe_commit()} on {datetime.date.today()}: "
+        f"{measurement.describe_machine()}, a load of {load:.1f} at the start. "
         f"Pulumi {pulumi.strip().removeprefix('v')}, Docker {docker.strip()}, "
         f"Python {platform.python_version()}."
     )
@@ -78,7 +72,7 @@ def make_json(run: str, results: Sequence[Result], failed: Sequence[str] = ()) -
 def write(
     run: str,
     results: Sequence[Result],
-    root: pathlib.Path = checkout.ROOT,
+    root: pathlib.Path = measurement.RESULTS_ROOT,
     failed: Sequence[str] = (),
 ) -> None:
     """Put the results of a whole run into the page, and one of them into the README."""

@@ -1,13 +1,13 @@
-"""The scenarios of docs/day-two.md in order, the requests that each may lose, and the
+"""The scenarios of docs/day-two.md, the requests that each may lose, and the
 table of the latest results.
 """
 
 import dataclasses
 from collections.abc import Mapping
 
-from tests import checkout, load
+from tests import load, measurement
 
-_PAGE = checkout.ROOT / "docs/day-two.md"
+_PAGE = measurement.RESULTS_ROOT / "docs/day-two.md"
 _NOTICED = "what was sent there until the probe noticed, none after"
 VOLUME = "what needs the volume"
 ALLOWED: Mapping[str, str] = {
@@ -71,31 +71,6 @@ SITES: Mapping[str, str] = {
     "every host restarted, also that of the certificates": "0",
     "the host of the certificates lost, then refresh and up": _NOTICED,
 }
-_HEAD = """\
-# Day two, measured
-
-This page shows how many requests fail during maintenance and outages. Each scenario runs in the
-sandbox while ten clients send requests through the load balancer. Eight clients use the example shop,
-whose edge proxy publishes its port in `host` mode, and four of those eight open a new connection for
-each request. The remaining two clients use an application with a port in `ingress` mode, and always
-open new connections. `make test-day-two` updates a scenario's row only when it succeeds, so the rows
-may come from different versions.
-
-The shop's store stops while the data disk moves to a new host. The API waits 20 seconds for the store,
-and then responds with 503.
-
-| scenario | `host`: failures | of requests | `ingress`: failures | of requests | allowed | seconds |
-| --- | ---: | ---: | ---: | ---: | --- | ---: |
-"""
-_SITES_HEAD = """
-## Sites
-These scenarios use the setting [`sites`](sites.md), one manager, two workers, and certificates that
-are valid for five minutes. Four clients request the shop's page over HTTPS, and four request another
-application's page. All clients verify the certificate, and half of them reuse their connection.
-
-| scenario | shop: failures | of requests | other: failures | of requests | allowed | seconds |
-| --- | ---: | ---: | ---: | ---: | --- | ---: |
-"""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -109,21 +84,10 @@ class Row:
 
 
 def write(rows: Mapping[str, Row]) -> None:
-    """Write the page with new rows in place of the old ones, in the order of the scenarios."""
-    lines = {
-        line.split(" | ")[0].removeprefix("| "): f"{line}\n"
-        for line in _PAGE.read_text().splitlines()
-    }
-    lines |= {name: _render_row(row) for name, row in rows.items()}
-    text = ""
-    for head, names in ((_HEAD, ALLOWED), (_SITES_HEAD, SITES)):
-        text += head + "".join(lines[name] for name in names if name in lines)
-    _PAGE.write_text(text)
-
-
-def _render_row(row: Row) -> str:
-    counts = " | ".join(
-        f"{len(tally.failures)} | {tally.requests}" for tally in (row.first, row.second)
-    )
-    allowed = {**ALLOWED, **SITES}[row.scenario]
-    return f"| {row.scenario} | {counts} | {allowed} | {row.seconds:.0f} |\n"
+    """Replace the rows of these scenarios in the page."""
+    for name, row in rows.items():
+        cells = []
+        for tally in (row.first, row.second):
+            cells += [str(len(tally.failures)), str(tally.requests)]
+        allowed = {**ALLOWED, **SITES}[name]
+        measurement.write_row(_PAGE, name, [*cells, allowed, f"{row.seconds:.0f}"])

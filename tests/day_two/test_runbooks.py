@@ -10,6 +10,8 @@ from tests.day_two.scenarios import create
 from tests.day_two.test_hosts import NOTICED_SECONDS
 from tests.e2e import environment, mishaps
 
+pytestmark = pytest.mark.independent
+
 PAGE = "examples/shop/web/site/index.html"
 
 

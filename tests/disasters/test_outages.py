@@ -131,6 +131,8 @@ def prod(tmp_path_factory):
         webhook.listen() as hook,
         team.create_empty(folder, "azsw-outages", "ledger") as ada,
     ):
+        # A killed run may have left a sandbox with this prefix.
+        environment.sweep(ada.sandbox)
         ledger = pathlib.Path(__file__).with_name("ledger")
         shutil.copytree(ledger, ada.repository, dirs_exist_ok=True)
         add_worker(ada.repository / "compose.yaml")

@@ -388,6 +388,8 @@ def create(
 ) -> Iterator[Environment]:
     """Yield an environment in a copy of the checkout, and remove everything at the end."""
     environment = Environment(copy_checkout(folder), folder / "sandbox", prefix, stack)
+    # A killed run may have left a sandbox with this prefix.
+    sweep(environment)
     try:
         environment.pulumi("stack", "init")
         if engines.choose() != engines.DEFAULT:

@@ -13,7 +13,7 @@ import tempfile
 import time
 from collections.abc import Sequence
 
-from tests import checkout
+from tests import checkout, measurement
 from tests.release import clones, results, suites
 
 _LOGS = checkout.ROOT / "build/release"
@@ -26,6 +26,8 @@ Selection = dict[suites.Suite, list[str]]
 def main(arguments: Sequence[str]) -> int:
     """Run the selected cases that are unfinished, and list the results."""
     options = _parse(arguments)
+    if measurement.has_local_changes():
+        _say("Uncommitted changes are not tested. Commit them to include them.")
     with tempfile.TemporaryDirectory(prefix="azure-swarm-release-") as folder:
         pool = [clones.create(folder) for _ in range(options.jobs)]
         selection = _select(pool[0], options.suite, options.paths)
@@ -136,13 +138,18 @@ def _run_batch(suite: suites.Suite, files: list[str], clone: clones.Clone) -> bo
     name = files[0] if suite.parallel else suite.name
     _LOGS.mkdir(parents=True, exist_ok=True)
     log = _LOGS / f"{name.replace('/', '-')}-{time.strftime('%Y%m%d-%H%M%S')}.log"
-    print(f"Running {name}. Log: {log.relative_to(checkout.ROOT)}", flush=True)
+    _say(f"Running {name}. Log: {log.relative_to(checkout.ROOT)}")
     started = time.monotonic()
     clone.update()
     passed = clone.run(suite, files, log)
     outcome = "passed" if passed else "did not pass"
-    print(f"{name} {outcome} ({time.monotonic() - started:.0f} s).", flush=True)
+    _say(f"{name} {outcome} ({time.monotonic() - started:.0f} s).")
     return passed
+
+
+def _say(line: str) -> None:
+    # A single write keeps the lines of parallel jobs apart.
+    print(f"{line}\n", end="", flush=True)
 
 
 def _report(selection: Selection) -> int:

@@ -1,7 +1,7 @@
 """A pytest plugin that records each result at once, and deselects cases that have passed.
 
 Cases that share a module-scoped fixture may be steps of one scenario. The earlier steps
-therefore run again before a step that has not passed.
+therefore run again before a step that has not passed, unless they are marked `independent`.
 """
 
 import pytest
@@ -61,6 +61,8 @@ class Recorder:
 
 
 def _list_module_fixtures(item: pytest.Item) -> set[tuple[str, str]]:
+    if item.get_closest_marker("independent"):
+        return set()
     return {
         (str(item.path), name)
         for name, definitions in item._fixtureinfo.name2fixturedefs.items()

@@ -1,0 +1,185 @@
+"""`make test-release`, with real git and pytest, in a small repository."""
+
+import os
+import shutil
+import subprocess
+import sys
+
+import pytest
+
+from tests import checkout, measurement
+from tests.release import results
+
+# Each case logs its name, and then runs the code that a test has planned for it.
+CASES = """
+import os, pathlib, signal, pytest
+
+def act(name):
+    folder = pathlib.Path(os.environ["PLANS"])
+    with (folder / "ran").open("a") as log:
+        print(name, file=log)
+    if (folder / name).exists():
+        plan = (folder / name).read_text()
+        (folder / name).unlink()
+        exec(plan)
+
+@pytest.fixture(scope="module")
+def environment():
+    yield
+    act("cleanup")
+
+def test_first(): act("first")
+def test_second(): act("second")
+def test_deploy(environment): act("deploy")
+def test_change(environment): act("change")
+"""
+EVERYTHING = ["first", "second", "deploy", "change", "cleanup"]
+
+
+class Repository:
+    def __init__(self, folder):
+        self.plans = folder
+        self.root = folder / "repository"
+        self.cases = self.root / "tests/test_cases.py"
+
+    def git(self, *arguments):
+        user = ["-c", "user.name=Test", "-c", "user.email=test@example.org"]
+        command = ["git", *user, *arguments]
+        return subprocess.check_output(command, cwd=self.root, text=True).strip()
+
+    def commit(self):
+        self.git("add", "--all")
+        self.git("commit", "--message=Change")
+        return self.git("rev-parse", "--short=8", "HEAD")
+
+    def run(self, *arguments, **plans):
+        for name, code in {"ran": "", **plans}.items():
+            (self.plans / name).write_text(code)
+        variables = {
+            "PLANS": str(self.plans),
+            "TMPDIR": str(self.plans),
+            "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
+        }
+        # A background job inherits an ignored SIGINT.
+        python = ["env", "--default-signal=INT", sys.executable]
+        return subprocess.run(
+            [*python, "-m", "tests.release", "--jobs=1", *arguments],
+            cwd=self.root,
+            env={**os.environ, **variables},
+            capture_output=True,
+            text=True,
+            start_new_session=True,
+        )
+
+    @property
+    def ran(self):
+        return (self.plans / "ran").read_text().split()
+
+
+@pytest.fixture
+def repository(tmp_path):
+    repository = Repository(tmp_path)
+    root = repository.root
+    ignore = shutil.ignore_patterns("results.tsv", "__pycache__")
+    shutil.copytree(
+        checkout.ROOT / "tests/release", root / "tests/release", ignore=ignore
+    )
+    for name in (".gitignore", "tests/checkout.py", "tests/measurement.py"):
+        shutil.copy(checkout.ROOT / name, root / name)
+    (root / ".venv").symlink_to(checkout.ROOT / ".venv")
+    (root / "tests/engines.py").write_text("ALL = []")
+    with (root / "tests/release/suites.py").open("a") as suites:
+        suites.write("ALL = [Suite('small', ('tests',), parallel=True)]")
+    repository.cases.write_text(CASES)
+    repository.git("init", "--quiet")
+    repository.first_commit = repository.commit()
+    return repository
+
+
+def test_only_a_failed_case_runs_again_and_each_result_names_its_commit(repository):
+    failed = repository.run(second="assert False, 'the cause'")
+    (log,) = repository.root.glob("build/release/*.log")
+    assert failed.returncode == 1
+    assert "failed: tests/test_cases.py::test_second" in failed.stdout
+    assert "the cause" in log.read_text()
+
+    fix = repository.commit()
+    resumed = repository.run()
+
+    assert (resumed.returncode, repository.ran) == (0, ["second"])
+    assert f"3 passed on {repository.first_commit}\n" in resumed.stdout
+    assert f"1 passed on {fix}\n" in resumed.stdout
+    stored = results.read(repository.root)
+    assert stored["small", "tests/test_cases.py::test_second"].failures == 1
+
+
+def test_a_killed_run_resumes_at_the_interrupted_case(repository):
+    repository.run(second="os.killpg(0, signal.SIGKILL)")
+
+    listed = repository.run("--list")
+    assert (listed.returncode, repository.ran) == (1, [])
+    assert "3 pending" in listed.stdout
+
+    assert repository.run().returncode == 0
+    assert repository.ran == EVERYTHING[1:]
+
+
+def test_ctrl_c_cleans_up_and_the_scenario_restarts_at_its_first_step(repository):
+    interrupted = repository.run(change="os.killpg(0, signal.SIGINT); signal.pause()")
+    assert (interrupted.returncode, repository.ran) == (130, EVERYTHING)
+
+    assert repository.run().returncode == 0
+    assert repository.ran == ["deploy", "change", "cleanup"]
+
+
+@pytest.mark.parametrize("plan", [{"cleanup": "1 / 0"}, {"change": "os._exit(0)"}])
+def test_a_case_that_does_not_end_cleanly_has_not_passed(repository, plan):
+    run = repository.run(**plan)
+
+    assert run.returncode == 1
+    assert "3 passed on" in run.stdout
+
+
+def test_passed_cases_run_again_only_on_request(repository):
+    repository.run()
+
+    assert (repository.run().returncode, repository.ran) == (0, [])
+    assert (repository.run("--again").returncode, repository.ran) == (0, EVERYTHING)
+
+
+def test_uncommitted_changes_are_not_tested(repository):
+    repository.cases.write_text("not Python")
+
+    run = repository.run()
+
+    assert (run.returncode, repository.ran) == (0, EVERYTHING)
+    assert "Uncommitted changes are not tested" in run.stdout
+
+
+def test_a_file_that_cannot_be_collected_fails_the_run(repository):
+    repository.cases.write_text("import missing_module")
+    repository.commit()
+
+    run = repository.run()
+
+    assert run.returncode == 1
+    assert "No module named 'missing_module'" in run.stderr
+
+
+def test_a_page_lists_the_machine_of_each_commit_in_its_rows(tmp_path, monkeypatch):
+    page = tmp_path / "page.md"
+    page.write_text("| a | 1 | unknown |\n| b | 2 | unknown |\n")
+    monkeypatch.setattr(measurement, "describe_machine", lambda: "2 cores")
+
+    for name, commit in [("a", "1111"), ("b", "2222"), ("a", "3333")]:
+        monkeypatch.setattr(
+            measurement, "describe_commit", lambda commit=commit: commit
+        )
+        measurement.write_row(page, name, ["7"])
+
+    assert page.read_text().splitlines() == [
+        "| a | 7 | 3333 |",
+        "| b | 7 | 2222 |",
+        "- Commit 2222 ran on 2 cores.",
+        "- Commit 3333 ran on 2 cores.",
+    ]
