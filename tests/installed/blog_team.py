@@ -1,4 +1,4 @@
-"""A team that deploys the blog from several clones, with the installed wheel.
+"""A team that deploys examples/wordpress from several clones, with the installed wheel.
 
 The hosts are real, and `--cloud azure` leads to the sandbox's emulator of Azure. So the
 clones share only the git history and the state backend, as they would on Azure.
@@ -16,10 +16,11 @@ import urllib.request
 
 import yaml
 
-from tests import load, waiting
+from tests import checkout, load, waiting
 from tests.e2e import environment
 from tests.installed import guide, team
 
+EXAMPLE = checkout.ROOT / "examples/wordpress"
 LAPTOP_PASSWORD = "laptop-only-password"
 _IGNORED_FILES = {
     ".env": f"DB_NAME=blog\nDB_USER=editor\nDB_PASSWORD={LAPTOP_PASSWORD}\nHTTP_PORT=8090\n",
@@ -57,6 +58,11 @@ class Clone:
             f"azure-swarm pulumi stack export --show-secrets -s {stack} --cloud azure"
         )
         return json.loads(self.user.start(*line.split()).stdout)
+
+    def open_site(self, stack):
+        """Return the blog of a deployed stack."""
+        outputs = self.must(f"pulumi stack output --json -s {stack}")
+        return Site(self.user.sandbox, json.loads(outputs))
 
     def configure(self, stack, **settings):
         """Change settings in a stack's file. None removes a setting."""
@@ -106,10 +112,9 @@ class Clone:
 class Site:
     """The blog in a deployed stack, observed over HTTP and in the host's Docker engine."""
 
-    def __init__(self, clone, stack):
-        outputs = json.loads(clone.must(f"pulumi stack output --json -s {stack}"))
+    def __init__(self, sandbox, outputs):
         (node,) = outputs["nodes"]
-        containers = clone.user.sandbox.containers()
+        containers = sandbox.containers()
         (self._host,) = [name for name in containers if node["name"] in name]
         self.url = outputs["ingress"]["blog_wordpress:8090"]
 
@@ -167,8 +172,10 @@ class Site:
 
 def create_project(user, folder):
     """Return the first clone after `init`, with the empty one-host stacks test and prod."""
-    source = pathlib.Path(__file__).with_name("blog")
-    shutil.copytree(source, user.repository, dirs_exist_ok=True)
+    shutil.copytree(EXAMPLE, user.repository, dirs_exist_ok=True)
+    shutil.copytree(pathlib.Path(__file__).with_name("wiki"), user.repository / "wiki")
+    with (user.repository / ".dockerignore").open("a") as ignored:
+        ignored.write("wiki\n")
     for name, text in _IGNORED_FILES.items():
         (user.repository / name).write_text(text)
     user.create_repository()

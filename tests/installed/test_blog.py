@@ -39,7 +39,7 @@ def staging(ada):
     ada.must("env import -s test")
     ada.user.commit()
     ada.must(UP)
-    site = blog_team.Site(ada, "test")
+    site = ada.open_site("test")
     site.install()
     return site
 
@@ -63,7 +63,7 @@ def prod(ada, staging, bobs_key, tmp_path_factory):
     )
     ada.user.commit()
     ada.clone(tmp_path_factory.mktemp("runner")).must(PROMOTE)
-    site = blog_team.Site(ada, "prod")
+    site = ada.open_site("prod")
     site.install()
     return site
 

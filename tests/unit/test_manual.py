@@ -24,7 +24,7 @@ _RUN_WHOLE = {
 }
 # Its examples are only parsed.
 _GENERATED = "docs/commands.md"
-_SECTION = re.compile(r'"(docs/[\w-]+\.md#[\w-]+)"')
+_SECTION = re.compile(r'"((?:docs|examples/[\w-]+)/[\w-]+\.md#[\w-]+)"')
 
 
 def list_broken_links(page):

@@ -1,4 +1,6 @@
-# WordPress and MariaDB. The test writes .env and wordpress.env, which git ignores.
+# WordPress and MariaDB, as written for a laptop. README.md creates .env and wordpress.env.
+name: blog
+
 services:
   db:
     build: ./db
