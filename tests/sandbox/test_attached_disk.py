@@ -221,6 +221,7 @@ def test_the_copy_of_a_volume_does_not_run_its_job_again(environment):
 
 
 @pytest.mark.long
+@pytest.mark.usefixtures("real_host")
 def test_nothing_stops_if_the_disk_is_there(environment):
     before = environment.find_task()
 
@@ -231,6 +232,7 @@ def test_nothing_stops_if_the_disk_is_there(environment):
 
 
 @pytest.mark.long
+@pytest.mark.usefixtures("real_host")
 def test_nothing_stops_while_another_container_uses_the_disk(environment):
     before = environment.find_task()
     environment.front.run(
@@ -245,6 +247,7 @@ def test_nothing_stops_while_another_container_uses_the_disk(environment):
 
 
 @pytest.mark.long
+@pytest.mark.usefixtures("real_host")
 def test_a_copy_keeps_its_owner_and_overwrites_nothing(environment):
     front = environment.front
     front.run(f"cd {disk.FOLDER} && mkdir empty used && echo disk >used/file")
@@ -294,6 +297,7 @@ def test_the_disk_grows_although_a_unit_began_while_it_was_mounted(environment):
 
 
 @pytest.mark.long
+@pytest.mark.usefixtures("real_host")
 def test_the_disk_moves_on_after_a_host_kept_it_mounted_for_a_while(environment):
     front = environment.front
     rows = environment.read_rows(front)
