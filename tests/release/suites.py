@@ -4,6 +4,9 @@ import dataclasses
 
 from tests import engines
 
+# New replicas can absorb a surge only if other tests leave the CPUs to them.
+_AUTOMATION = "tests/e2e/test_automation.py"
+
 
 @dataclasses.dataclass(frozen=True)
 class Suite:
@@ -43,13 +46,14 @@ ALL = [
     Suite(
         "long",
         ("tests",),
-        options=("-m", "long", "--ignore=tests/kernel"),
+        options=("-m", "long", "--ignore=tests/kernel", f"--ignore={_AUTOMATION}"),
         setup=(
             ("azure_swarm/sandbox/images/build", "blobs"),
             ("tools/setup/judge", "registry"),
         ),
         parallel=True,
     ),
+    Suite("automation", (_AUTOMATION,), options=("-m", "long")),
     Suite(
         "kernel",
         ("tests/kernel/test_ordinary_kernel.py",),
