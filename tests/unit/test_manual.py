@@ -53,7 +53,7 @@ def list_printed(page, program):
     for line in lines:
         if line.startswith(f"{program} "):
             # What follows is for the shell.
-            command, *_ = re.split(r" (?:<|>|>>) ", line)
+            command, *_ = re.split(r" (?:<|>|>>|\|) ", line)
             yield shlex.split(command, comments=True)[1:]
 
 
