@@ -51,6 +51,8 @@ ALL = [
             ("azure_swarm/sandbox/images/build", "blobs"),
             ("tools/setup/judge", "registry"),
         ),
+        # All containers together may have the CPU weight of one process outside them.
+        wrapper=("nice", "-n", "5"),
         parallel=True,
     ),
     Suite("automation", (_AUTOMATION,), options=("-m", "long")),
