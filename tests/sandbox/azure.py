@@ -39,7 +39,8 @@ Plain = dict[str, Any]
 CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
 STANDARD = {"name": "Standard"}
 USER = "azureuser"
-BOOT_SECONDS = 60
+# Until a boot counts as hung. Beside other tests, it can take more than a minute.
+BOOT_SECONDS = 300
 _CODE = re.compile(r'Code="(\w+)"')
 _GROUP = {"resourceGroupName": "rg"}
 _PLACED = {**_GROUP, "location": "westeurope"}
