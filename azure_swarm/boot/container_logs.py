@@ -21,8 +21,13 @@ MaxRetentionSec=8day
 RateLimitIntervalSec=0
 """
 
-START = f"systemctl enable --now --quiet systemd-journald@{NAMESPACE}.socket"
-"""The command that opens the socket, now and at every boot."""
+_UNIT = f"systemd-journald@{NAMESPACE}.socket"
+START = f"systemctl add-wants --quiet sockets.target {_UNIT}\nsystemctl start {_UNIT}"
+"""The commands that open the socket, now and at every boot.
+
+systemd closes this socket unless another unit wants it. `systemctl enable` is not enough,
+because the unit has no [Install] section in older systems such as Debian 12.
+"""
 
 
 def list_files() -> dict[str, str]:
