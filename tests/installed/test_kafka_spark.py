@@ -23,6 +23,14 @@ _ROW = re.compile(r"^(.+)  (\d+) orders  (\d+) cents  read by (.+)$", re.MULTILI
 Replacement = collections.namedtuple("Replacement", "old_host first_order ended")
 
 
+@pytest.fixture(scope="module", autouse=True)
+def longer_timeout():
+    """Allow for building, pushing and pulling a 1 GB image while other tests run."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(environment, "SECONDS", 3600.0)
+        yield
+
+
 @pytest.fixture(scope="module")
 def user(tmp_path_factory):
     folder = tmp_path_factory.mktemp("kafka")
