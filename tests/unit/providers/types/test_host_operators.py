@@ -73,6 +73,17 @@ def test_a_person_comes_by_name_until_they_are_removed(world):
     assert world.list_opened(world.open_stack().access) == [JUMP, HOST]
 
 
+def test_an_update_removes_the_last_person(world):
+    file, key = create_key(world, "alice")
+    before = {"host": HOST, "operators": {"alice": [key]}}
+    after = {"host": HOST, "operators": {}}
+    admit(world, before["operators"])
+
+    call(world, lambda type_: type_.update(CONTEXT, HOST, before, after))
+
+    assert list_opened(world, file) == []
+
+
 def test_the_host_says_who_its_operators_are(world):
     operators = {"alice": [create_key(world, "alice")[1]]}
     admit(world, operators)
