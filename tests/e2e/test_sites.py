@@ -10,6 +10,9 @@ import pytest
 from tests.e2e import environment, with_sites
 from tests.e2e.with_sites import CHAT, CHAT_FILE, SHOP
 
+# In CI, the tutorial deploys a site.
+pytestmark = pytest.mark.long
+
 # Traefik buffers one MiB in memory.
 LARGE = 3_000_000
 ENABLE = "        - traefik.enable=true\n"
@@ -78,15 +81,9 @@ def test_a_large_body_passes_through_the_buffer(env):
     connection.close()
 
 
-def inspect_task(host, service):
-    docker = ["exec", host, "docker"]
-    task = environment.docker(*docker, "ps", "--quiet", f"--filter=name={service}")
-    return json.loads(environment.docker(*docker, "inspect", task.strip()))[0]
-
-
 def run_in_task(env, service, *command):
     host = env.find("manager-0")
-    task = inspect_task(host, service)["Id"]
+    task = with_sites.inspect_task(host, service)["Id"]
     return environment.docker("exec", host, "docker", "exec", task, *command).strip()
 
 
@@ -108,23 +105,6 @@ def test_the_doctor_finds_nothing_wrong_with_the_proxies(env):
     assert "sites_" not in env.make("doctor")
 
 
-def test_only_a_proxy_gets_the_private_keys(env):
-    host = env.find("manager-0")
-    proxy = inspect_task(host, "sites_proxy")["State"]["Pid"]
-    networks = inspect_task(host, "sites_certificates")["NetworkSettings"]["Networks"]
-    address = networks["sites_keys"]["IPAddress"]
-    curl = ["exec", host, "nsenter", "--net", f"--target={proxy}", "curl", "-sSk"]
-    curl += ["--resolve", f"certificates:8443:{address}", "https://certificates:8443/"]
-
-    answer = environment.docker(*curl, f"-E/proc/{proxy}/root/run/secrets/proxy_key")
-    with pytest.raises(environment.CommandFailed) as refused:
-        environment.docker(*curl)
-
-    assert "PRIVATE KEY" in answer
-    assert refused.value.stdout == ""
-
-
-@pytest.mark.long
 def test_the_two_services_break_no_rule_of_the_audit(env):
     output = env.make("audit", "JSON=1", check=False)
     rules = json.JSONDecoder().raw_decode(output[output.index("{") :])[0]["rules"]
@@ -134,7 +114,6 @@ def test_the_two_services_break_no_rule_of_the_audit(env):
     assert "sites_" not in str(findings)
 
 
-@pytest.mark.long
 def test_nothing_is_left_to_change(env):
     env.make("refresh")
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import json
 import pathlib
 import shutil
 import socket
@@ -45,6 +46,13 @@ class Connection(http.client.HTTPSConnection):
     def connect(self):
         plain = socket.create_connection((self._address, 443), self.timeout)
         self.sock = self._trust.wrap_socket(plain, server_hostname=self.host)
+
+
+def inspect_task(host, service):
+    """Describe the only container of a service on a host."""
+    docker = ["exec", host, "docker"]
+    task = environment.docker(*docker, "ps", "--quiet", f"--filter=name={service}")
+    return json.loads(environment.docker(*docker, "inspect", task.strip()))[0]
 
 
 def read_serial(env, address, name):

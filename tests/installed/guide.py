@@ -45,7 +45,7 @@ def follow(user, section, typed=""):
     for command in manual.list_commands(section):
         if "until Ctrl-C" in command:
             printed.append(_read_first_line(user, command))
-        # The wheel stands in for that; see `team.install`.
+        # `team.install` has already installed the package.
         elif not command.startswith("pipx install"):
             printed.append(user.run("bash", "-c", command, typed=typed))
     return printed

@@ -89,20 +89,35 @@ class User:
         return self.run("git", "status", "--short", "--untracked-files").splitlines()
 
 
-def install(folder, tools):
-    """Install the wheel as pipx does: in an environment of its own, with a link to its command."""
+def build_wheel(folder):
+    """Build the checkout's wheel in a folder, and return its path."""
     pip = (sys.executable, "-m", "pip", "--quiet")
     subprocess.run(
         [*pip, "wheel", "--no-deps", "-w", folder, checkout.ROOT], check=True
     )
     (wheel,) = folder.glob("*.whl")
+    return wheel
+
+
+def create_git_remote(folder):
+    """Commit the checkout's files to a new repository, and return its URL for pip."""
+    maintainer = User(folder, "unused", "azure-swarm")
+    checkout.copy(maintainer.repository)
+    maintainer.create_repository()
+    maintainer.commit()
+    return f"git+{maintainer.repository.as_uri()}"
+
+
+def install(folder, tools, publish=build_wheel):
+    """Install the package as pipx does: in its own environment, with a link to its command."""
+    source = publish(folder)
     subprocess.run([sys.executable, "-m", "venv", folder / "venv"], check=True)
     # pipx would take the newest versions. These are the ones that the tests are for.
     pins = folder / "pins.txt"
     lines = (checkout.ROOT / "requirements.txt").read_text().splitlines()
     pins.write_text("\n".join(line.split()[0] for line in lines if line[:1].isalpha()))
     own = (folder / "venv/bin/pip", "--quiet", "install", "--no-compile")
-    subprocess.run([*own, "--constraint", pins, wheel], cwd=folder, check=True)
+    subprocess.run([*own, "--constraint", pins, source], cwd=folder, check=True)
 
     tools.mkdir()
     (tools / "azure-swarm").symlink_to(folder / "venv/bin/azure-swarm")
@@ -127,10 +142,10 @@ def create(folder, prefix):
 
 
 @contextlib.contextmanager
-def create_empty(folder, prefix, name):
+def create_empty(folder, prefix, name, publish=build_wheel):
     """Yield a user who has an empty folder of this name."""
     user = User(folder, prefix, name)
-    install(folder / "pipx", user.tools)
+    install(folder / "pipx", user.tools, publish)
     user.repository.mkdir()
     try:
         yield user
