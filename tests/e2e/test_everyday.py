@@ -183,6 +183,10 @@ def test_a_private_port_of_a_service_answers_here_until_ctrl_c(user):
 
 
 def test_ssh_and_docker_know_the_environment_in_every_folder(user):
+    user.make("ssh-config")
+    assert user.run("ssh manager-0.azure-swarm-dev hostname").startswith("manager-0-")
+    user.make("context-rm")
+
     user.make("context")
 
     listed = user.run(
@@ -214,7 +218,14 @@ def test_a_restart_loses_no_request_and_is_no_change(dev):
     assert tally.failures == [], LOST
     assert not before & {task["ID"] for task in dev.tasks("shop_web")}
     assert dev.changes() == {}
+
+
+@pytest.mark.long
+def test_a_refresh_after_a_restart_is_no_change(dev):
+    dev.make("restart", "SERVICE=web")
+
     dev.make("refresh")
+
     assert dev.changes() == {}
 
 

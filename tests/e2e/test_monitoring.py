@@ -7,6 +7,9 @@ import pytest
 from tests import checkout, waiting, webhook
 from tests.e2e import plain_user
 
+# In CI, test_ordinary.py monitors one host.
+pytestmark = pytest.mark.long
+
 # What each host should report: of its engine, its certificate and its disk.
 METRICS = """engine_daemon_engine_info * on (instance) azure_swarm_certificate_expiry_seconds{certificate="swarm-node"}
     * on (instance) node_filesystem_avail_bytes{mountpoint="/etc/hostname"}"""
@@ -93,7 +96,6 @@ def test_the_webhook_is_told_of_a_crash_loop(user, hook):
     assert "azure-swarm logs broken" in alert.annotations["description"]
 
 
-@pytest.mark.long
 def test_a_rejected_test_alert_fails_the_check(user, hook, monkeypatch):
     monkeypatch.setattr(hook, "status", 404)
 
@@ -106,14 +108,12 @@ def test_a_rejected_test_alert_fails_the_check(user, hook, monkeypatch):
     assert hook.path not in output + logs
 
 
-@pytest.mark.long
 def test_a_silenced_test_alert_fails_the_check(user):
     run_in(user, "alertmanager", f"{AMTOOL} silence add -a me -c test TestAlert")
 
     assert "Alertmanager: FAILED. A silence" in fail_check(user)
 
 
-@pytest.mark.long
 def test_an_e_mail_address_leaves_alertmanager_without_a_recipient(user):
     user.run(f"{PULUMI} config set --secret notify", "team@example.org")
     user.make("up")

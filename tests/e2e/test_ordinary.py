@@ -1,39 +1,91 @@
-"""An ordinary compose file with published ports and service names, on any kernel."""
+"""Ordinary compose files on any kernel, and one successful run of each maintenance task.
 
+The tests share the environment and run in order. The variations of each task have their own
+files and environments, and the mark `long`.
+"""
+
+import dataclasses
+import hashlib
+import json
 import os
 import pathlib
 import shutil
 import socket
+import subprocess
 import urllib.request
 
 import pytest
+import yaml
 
 from azure_swarm.components.network import ingress
+from azure_swarm.operate.stack import state
+from azure_swarm.providers.swarm.transport import image_registry
 from azure_swarm.sandbox import home
-from tests import load, waiting
-from tests.e2e import environment
+from tests import load, waiting, webhook
+from tests.e2e import environment, logins
 
 PORT = 8080
 PROXY_PORT = 8081
 UDP_PORT = 7007
+COMMAND = ".venv/bin/python -m azure_swarm"
+CHORES = "chores=examples/chores/compose.yaml"
+HOST_CONFIG = """\
+#cloud-config
+write_files: [{path: /etc/team, content: platform}]
+runcmd: [cp /etc/team /etc/team.copy]
+"""
+
+
+def write_settings(env, **settings):
+    """Add settings to the stack's file, which is faster than one command for each."""
+    file = env.folder / f"Pulumi.{env.stack}.yaml"
+    content = yaml.safe_load(file.read_text())
+    content["config"] |= {f"azure-swarm:{key}": settings[key] for key in settings}
+    file.write_text(yaml.safe_dump(content))
 
 
 @pytest.fixture(scope="module")
-def plain(tmp_path_factory):
-    """One manager and one worker, with this application alone."""
-    folder = pathlib.Path(tmp_path_factory.mktemp("plain"))
-    with environment.create(folder, f"azsw-plain-{os.getpid()}", {"workers": 1}) as env:
-        shutil.copytree(
-            pathlib.Path(__file__).parent / "ordinary", env.folder / "examples/plain"
+def personal_key(tmp_path_factory):
+    key = tmp_path_factory.mktemp("alice") / "key"
+    subprocess.run(["ssh-keygen", "-qN", "", "-t", "ed25519", "-f", key], check=True)
+    return key
+
+
+@pytest.fixture(scope="module")
+def plain(tmp_path_factory, personal_key):
+    """One manager and one worker, with the applications `plain` and `chores`."""
+    folder = tmp_path_factory.mktemp("plain")
+    here = pathlib.Path(__file__).parent
+    with environment.create(folder, f"azsw-plain-{os.getpid()}", {}) as env:
+        shutil.copytree(here / "ordinary", env.folder / "examples/plain")
+        shutil.copytree(here / "chores", env.folder / "examples/chores")
+        (env.folder / "hosts.yaml").write_text(HOST_CONFIG)
+        write_settings(
+            env,
+            workers="1",
+            applications=["plain=examples/plain/compose.yaml", CHORES],
+            autolock="true",
+            backups={"schedule": "0 3 * * *"},
+            hostConfig="hosts.yaml",
+            operators={"alice": personal_key.with_suffix(".pub").read_text()},
         )
-        env.pulumi(
-            "config",
-            "set",
-            "--path",
-            "applications[0]",
-            "plain=examples/plain/compose.yaml",
-        )
+        env.make("up")
         yield env
+
+
+def run_on(env, host, script):
+    return environment.docker("exec", env.find(host), "sh", "-ec", script).strip()
+
+
+def run_in_worker(env, script):
+    """Run a script in a container of the service `chores_worker`."""
+    host = env.tasks("chores_worker")[0]["Node"].rpartition("-")[0]
+    container = "$(docker ps --quiet --filter name=chores_worker | head -n 1)"
+    return run_on(env, host, f"docker exec {container} sh -c '{script}'")
+
+
+def read_state(env):
+    return env.read("stack", "export", "--show-secrets")
 
 
 def list_tasks(plain):
@@ -45,12 +97,9 @@ def list_tasks(plain):
 
 
 def test_services_behind_a_published_port_find_each_other_by_name(plain):
-    plain.make("up")
+    url = f"http://{plain.address}:{PORT}/"
 
-    answers = {
-        urllib.request.urlopen(f"http://{plain.address}:{PORT}/", timeout=10).read()
-        for _ in range(20)
-    }
+    answers = {urllib.request.urlopen(url, timeout=10).read() for _ in range(20)}
 
     # One answer from each task of the back end.
     assert len(answers) == 2
@@ -112,3 +161,206 @@ def test_its_tasks_are_replaced_without_a_lost_request(plain):
 
     assert running.tally.failures == []
     assert not before & list_tasks(plain)
+
+
+@pytest.mark.parametrize("host", ["manager-0", "worker-0"])
+def test_host_config_writes_a_file_and_runs_a_command(plain, host):
+    assert run_on(plain, host, "cat /etc/team.copy") == "platform"
+
+
+def test_a_cron_job_runs_on_schedule(plain):
+    def has_run():
+        tasks = plain.swarm("service", "ps", "chores_tick")
+        return any(task["CurrentState"].startswith("Complete") for task in tasks)
+
+    waiting.wait_for(has_run, 180, "the job has run")
+
+    assert "tock" in plain.make("logs", "SERVICE=tick")
+
+
+def test_a_busy_service_scales_up(plain):
+    assert len(plain.tasks("chores_worker")) == 1
+
+    # The next release ends this process.
+    run_in_worker(plain, "yes >/dev/null 2>&1 &")
+
+    waiting.wait_for(lambda: len(plain.tasks("chores_worker")) == 2, 180, "two tasks")
+
+
+def test_fit_measures_the_running_tasks(plain):
+    services = plain.make_json("fit")["services"]
+
+    (use,) = (item["use"] for item in services if item["name"] == "plain_back")
+    assert use["source"] == "tasks"
+    assert use["memoryBytes"] > 0
+
+
+def test_one_application_is_released_with_its_stored_env_file(plain):
+    others = list_tasks(plain)
+    file = plain.folder / "examples/chores/worker.env"
+    file.write_text("GREETING=from-the-stack\n")
+    plain.shell(f"{COMMAND} env import")
+    file.unlink()
+    plain.edit("examples/plain/back.cfg", lambda text: f"{text}# draft\n")
+
+    plain.make("up", "APPLICATION=chores")
+
+    assert run_in_worker(plain, "echo $GREETING") == "from-the-stack"
+    assert list_tasks(plain) == others
+
+
+def test_a_person_logs_in_until_they_are_removed(plain, personal_key):
+    export = read_state(plain)
+    tasks = list_tasks(plain)
+    before = logins.list_opened(export, plain.state, own_key=personal_key)
+
+    plain.clear("operators")
+    plain.make("up", "KEEP_IMAGES=1")
+
+    assert before == logins.MACHINES
+    assert logins.list_opened(export, plain.state, own_key=personal_key) == []
+    # The draft of the previous test is still not released.
+    assert list_tasks(plain) == tasks
+
+
+def test_only_the_new_key_logs_in_after_a_rotation(plain):
+    old = state.find_access(read_state(plain)).operator_private_key
+
+    plain.make("rotate-keys")
+
+    export = read_state(plain)
+    new = state.find_access(export).operator_private_key
+    assert logins.list_opened(export, plain.state, new) == logins.MACHINES
+    assert logins.list_opened(export, plain.state, old) == []
+
+
+def test_the_schedule_takes_a_backup(plain):
+    plain.shell("next-backup")
+
+    assert plain.make_json("backups")[0]["scheduled"]
+
+
+def push_old_image(repository, tag):
+    """Push an image without layers that was built in 2024, and return its digest."""
+    config = json.dumps({"created": "2024-01-01T00:00:00Z", "author": tag}).encode()
+    digest = f"sha256:{hashlib.sha256(config).hexdigest()}"
+    repository.end_upload(
+        repository.begin_upload(digest), digest, len(config), [config]
+    )
+
+    kind = "application/vnd.oci.image.manifest.v1+json"
+    descriptor = {
+        "mediaType": "application/vnd.oci.image.config.v1+json",
+        "digest": digest,
+        "size": len(config),
+    }
+    content = {
+        "schemaVersion": 2,
+        "mediaType": kind,
+        "config": descriptor,
+        "layers": [],
+    }
+    manifest = image_registry.Manifest(kind, json.dumps(content).encode())
+    repository.put_manifest(manifest, tag)
+    return manifest.digest
+
+
+def test_clean_registry_deletes_an_old_image_unless_a_service_uses_it(plain):
+    login = state.find_push_login(read_state(plain))
+    server = login["serveraddress"]
+    ca = (plain.state / "ca/ca.pem").read_text()
+    repository = image_registry.Repository(server, "old", login, [ca])
+    used = push_old_image(repository, "used")
+    unused = push_old_image(repository, "unused")
+    options = ("--detach", "--no-resolve-image", "--replicas=0", "--name=old")
+    plain.swarm_do("service", "create", *options, f"{server}/old@{used}")
+
+    output = plain.make("clean-registry")
+
+    plain.swarm_do("service", "rm", "old")
+    assert "Deleted 1 image." in output
+    assert repository.find_manifest(used) is not None
+    assert repository.find_manifest(unused) is None
+
+
+def test_a_reboot_returns_the_host_to_the_swarm(plain):
+    started = ("inspect", "--format={{.State.StartedAt}}", plain.find("worker-0"))
+    before = environment.docker(*started)
+
+    plain.make("reboot", "HOST=worker-0")
+
+    nodes = plain.swarm("node", "ls")
+    states = [(node["Status"], node["Availability"]) for node in nodes]
+    assert environment.docker(*started) != before
+    assert states == [("Ready", "Active")] * 2
+
+
+def test_a_restarted_manager_is_locked_until_unlock(plain):
+    read = "docker info --format {{.Swarm.LocalNodeState}}"
+    run_on(plain, "manager-0", "systemctl restart docker")
+    waiting.wait_for(
+        lambda: run_on(plain, "manager-0", read) == "locked",
+        60,
+        "the manager is locked",
+    )
+
+    plain.make("unlock")
+
+    assert run_on(plain, "manager-0", read) == "active"
+
+
+@pytest.fixture(scope="module")
+def hook():
+    with webhook.listen() as receiver:
+        yield receiver
+
+
+@pytest.fixture(scope="module")
+def promoted(plain, hook):
+    """The stack `test`, with one host and monitoring, after a promotion from `plain`."""
+    env = dataclasses.replace(plain, stack="test")
+    (env.folder / "Pulumi.test.yaml").write_text("config: {}")
+    write_settings(
+        env,
+        defaultsVersion="2",
+        addressSpace="10.147.0.0/16",
+        workers="0",
+        applications=[CHORES],
+        monitoring="true",
+    )
+    env.shell("sandbox/images/monitoring/build")
+    env.pulumi("config", "set", "--secret", "notify", hook.url)
+    env.edit("examples/chores/version", lambda _: "draft\n")
+    try:
+        env.make("promote", "FROM=dev", "TO=test")
+        yield env
+    finally:
+        env.make("down")
+
+
+def test_a_promotion_deploys_the_released_image_and_not_the_checkout(promoted):
+    version = promoted.make("exec", "SERVICE=worker", "CMD=cat /version")
+
+    assert version.splitlines()[0] == "first"
+
+
+def test_prometheus_has_the_metrics_of_the_host(promoted):
+    metrics = (
+        "count(engine_daemon_engine_info and on (instance) node_filesystem_avail_bytes)"
+    )
+    query = f"CMD=promtool query instant http://127.0.0.1:9090 '{metrics}'"
+
+    waiting.wait_for(
+        lambda: "=> 1 @" in promoted.make("exec", "SERVICE=prometheus", query),
+        180,
+        "the host's metrics",
+    )
+
+
+def test_a_test_alert_reaches_the_webhook(promoted, hook):
+    promoted.make("check-alerts")
+
+    assert "azureMonitorCommonAlertSchema" in [
+        body.get("schemaId") for body in hook.bodies
+    ]
+    assert "TestAlert" in [alert.labels["alertname"] for alert in hook.list_firing()]
