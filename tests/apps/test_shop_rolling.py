@@ -2,13 +2,17 @@
 
 import pytest
 
-from tests import load, variations, waiting
+from tests import load, waiting
 from tests.apps import shop_containers
 
-pytestmark = pytest.mark.skipif(
-    not shop_containers.has_base_image(),
-    reason="needs a Docker engine with the image debian:trixie-slim",
-)
+# In CI, the smoke test updates the shop under load.
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.skipif(
+        not shop_containers.has_base_image(),
+        reason="needs a Docker engine with the image debian:trixie-slim",
+    ),
+]
 # After this many requests, every client has used the changed containers.
 _AFTERWARDS = 500
 _SECONDS = shop_containers.READY_SECONDS
@@ -42,7 +46,7 @@ def _answers(port):
     ]
 
 
-@pytest.mark.parametrize("service", variations.sample(["web", "api"], every=2))
+@pytest.mark.parametrize("service", ["web", "api"])
 def test_the_only_task_is_replaced(containers, edge, service):
     with load.Load(edge) as running:
         containers.start(service, f"{service}-1")
@@ -54,7 +58,6 @@ def test_the_only_task_is_replaced(containers, edge, service):
     assert status == 0
 
 
-@pytest.mark.long
 def test_the_store_is_replaced_and_keeps_its_data(containers, edge):
     with load.Load(edge) as running:
         status = containers.stop("store", f"{containers.name}-store-0")
@@ -77,7 +80,6 @@ def test_the_store_is_replaced_and_keeps_its_data(containers, edge):
     )
 
 
-@pytest.mark.long
 def test_a_killed_task_costs_no_request(containers, edge):
     task = containers.start("web", "web-2")
     with load.Load(edge) as running:

@@ -15,6 +15,9 @@ from azure_swarm.arm import template
 from tests import judges
 from tests.unit.stacks import environments
 
+# In CI, our own policies and the golden templates cover the same resources.
+pytestmark = pytest.mark.long
+
 _SKIPS: list[dict[str, Any]] = yaml.safe_load(
     (environments.ROOT / "tools/policy/skips.yaml").read_text(encoding="utf-8")
 )

@@ -47,14 +47,31 @@ def _is_needed(explained, found):
     return any(re.search(explained, line) for line in found)
 
 
+def test_our_cases_and_a_random_sample_have_no_unexplained_difference(tmp_path):
+    cases = [
+        *compose_files.list_ours(),
+        *compose_files.list_random(tmp_path, _SEEDS[:100]),
+        *compose_files.list_env_files(tmp_path, _SEEDS[:100]),
+    ]
+
+    compared = list(compose_runs.compare(cases, tmp_path))
+
+    lines = [line for result in compared for line in result.differences]
+    assert [line for line in lines if not _is_explained(line)] == []
+    assert sum(result.accepted for result in compared) > 100
+
+
+@pytest.mark.long
 def test_every_difference_is_explained(found):
     assert [line for line in found if not _is_explained(line)] == []
 
 
+@pytest.mark.long
 def test_every_explanation_is_needed(found):
     assert [pattern for pattern in _EXPLAINED if not _is_needed(pattern, found)] == []
 
 
+@pytest.mark.long
 def test_both_accept_many_files(results):
     accepted = sum(result.accepted for result in results)
 

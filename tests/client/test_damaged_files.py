@@ -4,6 +4,8 @@ file, with little effort.
 
 import json
 
+import pytest
+
 from azure_swarm import compose, testing
 from azure_swarm.components import inputs
 from azure_swarm.operate import ToolError, settings_files
@@ -59,6 +61,7 @@ def test_damaged_compose_files_are_loaded_or_refused(tmp_path):
     assert [fault for fault in faults if fault] == []
 
 
+@pytest.mark.long
 def test_damaged_settings_are_loaded_or_refused(tmp_path):
     (tmp_path / "Pulumi.yaml").write_text((checkout.ROOT / "Pulumi.yaml").read_text())
     faults = []

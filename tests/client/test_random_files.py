@@ -23,6 +23,7 @@ def _accept_everything(monkeypatch):
     monkeypatch.setattr(engine_rules, "find_refusals", lambda _project: iter(()))
 
 
+@pytest.mark.long
 def test_valid_files_mean_the_same_to_both():
     seeds = range(conftest.SEED, conftest.SEED + conftest.CASES)
 

@@ -23,6 +23,7 @@ def list_nodes(stack):
     )
 
 
+@pytest.mark.long
 def test_an_old_host_leaves_after_an_update_that_failed(stack):
     stack.configure(managerSize="Standard_D2as_v5", workerSize=UNAVAILABLE)
     assert "SkuNotAvailable" in stack.project.up("--continue-on-error").error

@@ -31,6 +31,7 @@ def preview(stack):
     return output
 
 
+@pytest.mark.long
 def test_only_new_machines_are_checked(stack, tmp_path):
     assert f"{_PROBLEM} net-jump, manager-0, worker-0 need 6" in preview(stack)
     assert stack.project.up().error == ""

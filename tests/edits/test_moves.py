@@ -142,6 +142,7 @@ def test_no_second_swarm_starts_while_a_worker_is_in_one(project):
     )
 
 
+@pytest.mark.long
 def test_a_swarm_with_data_outlives_a_move_to_other_hosts(store):
     plan = store.plan
     old = store.list_swarms()

@@ -24,6 +24,7 @@ def list_machines(changes):
     ]
 
 
+@pytest.mark.long
 def test_other_files_replace_no_host(stack):
     tasks = stack.project.list_tasks()
 

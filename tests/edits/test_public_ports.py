@@ -54,6 +54,7 @@ def forget_held_ports(stack):
     stack.project._run("stack", "import", data=json.dumps(saved.state))
 
 
+@pytest.mark.long
 def test_only_a_port_that_is_still_closed_has_a_warning(stack, publish):
     publish("53:53/udp, 123:123, 127.0.0.1:514:514/udp")
     up(stack)

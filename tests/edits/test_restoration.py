@@ -3,6 +3,8 @@
 import json
 import subprocess
 
+import pytest
+
 from azure_swarm.engine_api import Service
 from azure_swarm.operate.stack import state
 from tests.edits.small_stack import SmallStack
@@ -33,6 +35,7 @@ def _list_contents(project):
     return {*stored["configs"], *stored["secrets"]}
 
 
+@pytest.mark.long
 def test_plain_pulumi_restores_retries_and_cleans_up_after_a_revert(tmp_path):
     file = tmp_path / "compose.yaml"
     settings = {"workers": "0", "applications": [f"app={file}"], "defaultsVersion": "2"}

@@ -160,6 +160,7 @@ def test_a_refusal_is_a_sentence_and_changes_nothing(running):
     assert running.stack.save().azure == before
 
 
+@pytest.mark.long
 def test_a_protected_environment_keeps_its_host_if_the_replacement_fails(running):
     before = running.list_ids()
     running.write_environment(protect=True, workerSize=UNAVAILABLE)

@@ -35,13 +35,14 @@ def test_each_example_applies():
         _run(_ROOT, "git", "apply", "--check", str(patch))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("recipe", "most_files", "generator"),
     [
         ("component", 4, "tests.goldens"),
-        pytest.param("service-option", 3, "tests.goldens", marks=pytest.mark.long),
-        pytest.param("registry", 2, "", marks=pytest.mark.long),
-        pytest.param("setting", 1, "tests.goldens", marks=pytest.mark.long),
+        ("service-option", 3, "tests.goldens"),
+        ("registry", 2, ""),
+        ("setting", 1, "tests.goldens"),
     ],
 )
 def test_an_example_works_and_changes_few_files(

@@ -13,6 +13,9 @@ from tests.sandbox import docker, web
 from tests.sandbox.azure import make_balancing_rule, make_rule
 from tests.waiting import wait_for
 
+# In CI, every environment is reached through this load balancer.
+pytestmark = pytest.mark.long
+
 WEB = 80
 READY = 9180
 # A host is out after two bad probes in a row, and in after two good ones.
@@ -135,9 +138,7 @@ def fail_probe(machine, fault):
     )
 
 
-@pytest.mark.parametrize(
-    "fault", ["failing", pytest.param("late", marks=pytest.mark.long)]
-)
+@pytest.mark.parametrize("fault", ["failing", "late"])
 def test_one_bad_probe_takes_no_machine_out(public, machines, fault):
     fail_probe(machines["two"], fault)
     before = len(list_probes(machines["two"]))
@@ -172,7 +173,6 @@ def test_two_bad_answers_take_a_machine_out_until_two_good_ones(public, machines
     assert answers[bad : bad + 4] == ["503", "503", "200", "200"]
 
 
-@pytest.mark.long
 def test_two_late_answers_take_a_machine_out(public, machines):
     fail_probe(machines["two"], "late")
     fail_probe(machines["two"], "late")
@@ -294,7 +294,6 @@ def test_the_next_change_restores_a_killed_balancer(azure, balancer, public):
     )
 
 
-@pytest.mark.long
 def test_a_crashed_balancer_restarts(azure, public):
     edge = f"{azure.home.prefix}-edge"
     started = docker.inspect(edge)[0]["State"]["StartedAt"]
@@ -315,7 +314,6 @@ def test_a_crashed_balancer_restarts(azure, public):
     )
 
 
-@pytest.mark.long
 def test_the_next_change_replaces_a_balancer_that_keeps_failing(
     azure, balancer, public
 ):

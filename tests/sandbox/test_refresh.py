@@ -1,11 +1,14 @@
 """A refresh finds what Azure added since, and the next preview shows no change."""
 
+import pytest
+
 from azure_swarm.cli.commands import refresh
 from azure_swarm.operate.stack import pulumi_cli
 from tests.doubles.fake_pulumi import open_stack
 from tests.sandbox import pulumi_project
 
 
+@pytest.mark.long
 def test_the_first_preview_after_a_refresh_is_clean(tmp_path, monkeypatch):
     project = pulumi_project.deploy_on_paper(tmp_path)
     monkeypatch.chdir(tmp_path)

@@ -24,9 +24,8 @@ def list_ids(project):
     }
 
 
-@pytest.mark.parametrize(
-    "name", ["net-group", pytest.param("net-hosts", marks=pytest.mark.long)]
-)
+@pytest.mark.long
+@pytest.mark.parametrize("name", ["net-group", "net-hosts"])
 def test_a_destroy_that_a_lock_stops_is_continued(tmp_path, name):
     project = pulumi_project.deploy_on_paper(tmp_path)
     azure = store.Store(tmp_path / "sandbox/resources.json")

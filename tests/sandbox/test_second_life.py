@@ -7,9 +7,8 @@ import pytest
 from tests.sandbox import pulumi_project
 
 
-@pytest.mark.parametrize(
-    "location", ["westeurope", pytest.param("northeurope", marks=pytest.mark.long)]
-)
+@pytest.mark.long
+@pytest.mark.parametrize("location", ["westeurope", "northeurope"])
 def test_a_destroyed_environment_can_be_created_again(location, tmp_path):
     project = pulumi_project.deploy_on_paper(tmp_path)
     destroyed = project.run("destroy", "--yes", "--skip-preview")

@@ -98,6 +98,7 @@ def test_an_older_state_takes_over_what_was_created_since(project, capsys):
     assert unchanged.returncode == 0, unchanged.stdout
 
 
+@pytest.mark.long
 def test_what_has_moved_into_a_component_stays_until_it_has_an_alias(project):
     azure = read_azure(project)
     ids = list_ids(project)

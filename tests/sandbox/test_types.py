@@ -311,6 +311,7 @@ def test_deleting_every_resource_leaves_nothing(tmp_path):
         assert azure.list_remains() == []
 
 
+@pytest.mark.long
 def test_deleting_the_group_leaves_nothing_after_the_balancer_was_killed(tmp_path):
     with run_sandbox("group", tmp_path) as azure:
         resources = create_all(azure)
@@ -323,6 +324,7 @@ def test_deleting_the_group_leaves_nothing_after_the_balancer_was_killed(tmp_pat
         assert azure.list_remains() == []
 
 
+@pytest.mark.long
 def test_deleting_the_group_leaves_nothing_after_a_sweep_was_killed(tmp_path):
     with run_sandbox("cut", tmp_path) as azure:
         resources = create_all(azure)
@@ -342,6 +344,7 @@ def test_deleting_the_group_leaves_nothing_after_a_sweep_was_killed(tmp_path):
         assert azure.list_remains() == []
 
 
+@pytest.mark.long
 def test_the_next_delete_completes_a_killed_one(tmp_path):
     with run_sandbox("end", tmp_path) as azure:
         group = azure.create_group()

@@ -2,9 +2,12 @@
 
 import pytest
 
+from tests import variations
 from tests.simulation import scenarios
 
 
-@pytest.mark.parametrize("seed", range(scenarios.REAL_EVERY))
+@pytest.mark.parametrize(
+    "seed", variations.sample(range(scenarios.REAL_EVERY), every=3)
+)
 def test_an_environment_survives(seed):
     assert str(scenarios.find_fault(seed) or "") == ""

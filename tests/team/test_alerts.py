@@ -36,6 +36,7 @@ def list_hosts(lab):
     return {machine["id"] for machine in machines if "jump" not in machine["id"]}
 
 
+@pytest.mark.long
 def test_a_test_alert_reaches_the_webhook_that_no_output_shows(lab, hook):
     urls = ["https://notes.example.org/"]
     ada, created = start(lab, hook.url, availabilityUrls=urls, protect="true")

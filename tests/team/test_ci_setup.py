@@ -106,6 +106,7 @@ def test_a_new_project_is_set_up_despite_delays_and_a_second_run_changes_nothing
     assert not [text for text in configured["secrets"].values() if text in seen]
 
 
+@pytest.mark.long
 def test_deployed_stacks_move_and_pull_requests_reach_only_test(ada, world, lab):
     ada.must("pulumi stack init test")
     ada.must("pulumi config set --secret --path variables.TOKEN sesame -s test")

@@ -107,6 +107,7 @@ def list_drift(result):
     }
 
 
+@pytest.mark.long
 def test_a_new_runner_reports_only_manual_changes_and_the_advice_reverts_them(lab):
     web = {**WEB, "ports": ["80:80"], "environment": {"TOKEN": "${TOKEN}"}}
     ada = lab.start(

@@ -24,6 +24,7 @@ def get_variables(lab, service, stack="dev"):
     return lab.specs(stack)[service]["TaskTemplate"]["ContainerSpec"]["Env"]
 
 
+@pytest.mark.long
 def test_a_clone_without_the_file_deploys_only_after_the_import(lab):
     ada = lab.start({"blog": _BLOG}, _FILES)
     untracked = ada.pulumi("up -s dev --yes --skip-preview")

@@ -21,6 +21,7 @@ def list_vms(lab):
     return sorted(lab.machines["dev"].all)
 
 
+@pytest.mark.long
 def test_raising_the_version_names_its_restarts_and_keeps_rollbacks(lab):
     own = {**APP, "logging": {"options": {"max-size": "1m"}}}
     ada = lab.start({"web": WEB, "own": own, "exempt": APP})

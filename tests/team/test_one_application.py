@@ -98,6 +98,7 @@ def test_an_application_is_released_after_a_failover(lab, monkeypatch):
     assert hosts.find_disk_host() == "manager-0"
 
 
+@pytest.mark.long
 def test_the_draft_of_another_application_is_not_published(lab):
     ada, blog = start(lab)
     ada.must("up --yes")

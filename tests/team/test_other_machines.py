@@ -9,6 +9,7 @@ from tests.team.lab import WEB
 NIGHTLY = f"pulumi refresh --preview-only --expect-no-changes {repairs.EXCLUDE_BUILDS}"
 
 
+@pytest.mark.long
 def test_an_empty_image_cache_is_no_drift(lab):
     ada = lab.start({"web": WEB})
     ada.must("up --yes")

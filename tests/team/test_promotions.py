@@ -30,6 +30,7 @@ def read_digest(checkout, number):
     return image.partition("@")[2]
 
 
+@pytest.mark.long
 def test_the_approved_release_is_promoted_and_plain_pulumi_keeps_it(lab):
     ada = lab.start({"web": WEB}, stacks=STACKS)
     ada.release("v1", "test")
@@ -84,6 +85,7 @@ def test_pulled_images_are_promoted_with_their_digests(fast_lab):
     assert fast_lab.running("prod") == {"db": "mysql:9=second"}
 
 
+@pytest.mark.long
 def test_a_rollback_of_the_source_does_not_downgrade_a_built_database(fast_lab):
     services = {"web": WEB, "db": {**notes.DATABASE, "build": "db"}}
     ada = fast_lab.start(
@@ -100,6 +102,7 @@ def test_a_rollback_of_the_source_does_not_downgrade_a_built_database(fast_lab):
     assert fast_lab.running("prod") == {"web": "v1", "db": "v2"}
 
 
+@pytest.mark.long
 def test_committed_digests_do_not_undo_a_later_promotion(ada):
     ada.set("prod", imagesFrom="test", imageDigests={"notes_web": read_digest(ada, 1)})
     ada.commit()
@@ -115,6 +118,7 @@ def test_committed_digests_do_not_undo_a_later_promotion(ada):
     assert "imageDigests.notes_web is ignored" in result.text
 
 
+@pytest.mark.long
 def test_a_digest_that_is_set_after_a_promotion_is_deployed(ada):
     ada.set("prod", imageDigests={"notes_web": read_digest(ada, 2)})
 
@@ -140,6 +144,7 @@ def test_a_rollback_holds_until_another_image_is_promoted(ada):
     assert [held, ada.lab.running("prod")] == [{"web": "v1"}, {"web": "v3"}]
 
 
+@pytest.mark.long
 def test_promoting_the_digest_of_a_rolled_back_tag_keeps_the_rollback(fast_lab):
     ada = fast_lab.start({"web": {"image": "nginx:1"}}, stacks=STACKS)
     ada.must("up -s prod --yes")
@@ -166,6 +171,7 @@ def test_a_stack_that_follows_another_stays_rolled_back(fast_lab):
     assert fast_lab.running("prod") == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_the_release_that_the_source_has_returned_to_is_promoted(ada):
     ada.release("v3", "test")
     ada.must("rollback -s test --yes")
@@ -193,6 +199,7 @@ def test_a_failed_promotion_is_not_retried_by_an_unrelated_up(ada):
     assert lab.running("prod") == {"web": "v2"}
 
 
+@pytest.mark.long
 def test_promotions_from_before_any_release_list_can_be_rolled_back(
     fast_lab, monkeypatch
 ):
@@ -223,6 +230,7 @@ def test_the_plan_shows_a_tag_that_the_release_did_not_run(fast_lab):
     assert "did not run that image" in plan["warnings"][0]
 
 
+@pytest.mark.long
 def test_a_checkout_without_the_deployed_settings_gets_a_warning(ada):
     bob = ada.clone("bob")
     ada.set("prod", tags={"team": "notes"})
@@ -232,6 +240,7 @@ def test_a_checkout_without_the_deployed_settings_gets_a_warning(ada):
     assert f"does not contain commit {commit[:10]}" in bob.must("preview -s prod").text
 
 
+@pytest.mark.long
 def test_a_failed_build_does_not_end_the_promotion(ada):
     ada.code("typo")
     assert ada.run("up -s prod --yes --build").code
@@ -265,6 +274,7 @@ def test_a_plan_that_is_shown_declined_or_invalid_changes_nothing(ada):
     assert ada.lab.running("prod") == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_a_service_that_is_deployed_while_the_question_is_open_stays(ada):
     bob = ada.clone("bob")
     bob.compose({"web": WEB, "cache": {"image": "nginx:1"}})
@@ -275,6 +285,7 @@ def test_a_service_that_is_deployed_while_the_question_is_open_stays(ada):
     assert ada.lab.running("prod") == {"web": "v1", "cache": "nginx:1=first"}
 
 
+@pytest.mark.long
 def test_a_missing_env_file_is_explained(ada):
     ada.compose({"web": {**WEB, "env_file": "web.env"}})
 
@@ -317,6 +328,7 @@ def test_only_a_promotion_reads_a_stack_with_another_passphrase(ada):
     )
 
 
+@pytest.mark.long
 def test_images_from_cannot_name_a_stack_with_another_passphrase(ada):
     ada.variables["AZURE_SWARM_PASSPHRASE_TEST"] = "another"
     ada.set("prod", imagesFrom="test")
@@ -329,6 +341,7 @@ def test_images_from_cannot_name_a_stack_with_another_passphrase(ada):
     assert ada.lab.running("prod") == {"web": "v2"}
 
 
+@pytest.mark.long
 def test_the_hosts_of_a_stack_with_another_passphrase_cannot_choose_the_release(
     ada, monkeypatch
 ):

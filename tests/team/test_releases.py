@@ -121,6 +121,7 @@ def test_hosts_change_without_a_build_or_a_moved_tag(fast_lab):
     assert fast_lab.running() == {"web": "v2", "cache": "nginx:1=second"}
 
 
+@pytest.mark.long
 def test_images_are_kept_after_a_failed_build(ada):
     ada.code("typo")
     assert ada.run("up --yes").code
@@ -131,6 +132,7 @@ def test_images_are_kept_after_a_failed_build(ada):
     assert ada.lab.running() == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_hosts_can_change_after_a_failed_migration(fast_lab):
     ada = fast_lab.start({"migrate": notes.JOB})
     ada.release("v1")
@@ -278,6 +280,7 @@ def test_an_older_version_warns_before_it_downgrades_a_stack(ada, monkeypatch):
     assert "downgrade" not in ada.must("preview").text
 
 
+@pytest.mark.long
 def test_services_outside_compose_files_are_in_the_same_releases(fast_lab):
     ada = fast_lab.start({"web": WEB})
     program = """

@@ -90,6 +90,7 @@ def test_a_rollback_after_a_changed_variable_keeps_the_image(fast_lab):
     assert notes.read_web(fast_lab).environment == ["MODE=good"]
 
 
+@pytest.mark.long
 def test_a_rollback_after_a_changed_secret_variable_keeps_the_image(fast_lab):
     ada = fast_lab.start({"web": {**WEB, "environment": {"MODE": "${MODE}"}}})
     ada.must("pulumi config set --secret --path variables.MODE good")
@@ -141,6 +142,7 @@ def test_a_number_goes_forward_again(ada):
     assert [forward, ada.lab.running()] == [{"web": "v2"}, {"web": "v1"}]
 
 
+@pytest.mark.long
 def test_going_forward_does_not_block_a_later_revert(ada):
     ada.must("rollback --yes")
     ada.must("rollback 2 --yes")
@@ -150,6 +152,7 @@ def test_going_forward_does_not_block_a_later_revert(ada):
     assert ada.lab.running() == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_a_failed_rollback_is_given_up_by_naming_the_running_release(ada):
     lab = ada.lab
     lab.fails = lambda container: lab.describe(container["Image"]) == "v1"
@@ -175,6 +178,7 @@ def test_a_failed_database_upgrade_is_undone_as_advised(fast_lab):
     assert fast_lab.tasks("notes_db")
 
 
+@pytest.mark.long
 def test_a_database_that_a_failed_up_has_upgraded_is_listed_as_left_alone(fast_lab):
     ada = fast_lab.start({"web": WEB, "db": notes.DATABASE}, volumes=notes.VOLUMES)
     notes.release(ada, "v1", "v2")
@@ -188,6 +192,7 @@ def test_a_database_that_a_failed_up_has_upgraded_is_listed_as_left_alone(fast_l
     assert "notes_db keeps changes of a failed update" in ada.must("releases").last
 
 
+@pytest.mark.long
 def test_a_mounted_env_file_is_left_alone(fast_lab):
     web = {**WEB, "env_file": ".env", "volumes": ["./.env:/app/.env:ro"]}
     ada = fast_lab.start({"web": web}, {".env": "PASSWORD=local"})
@@ -212,6 +217,7 @@ def test_new_source_ends_the_rollback_and_the_bad_release_is_skipped(ada):
     assert [fixed, ada.lab.running()] == [{"web": "v3"}, {"web": "v1"}]
 
 
+@pytest.mark.long
 def test_another_variable_is_deployed_on_top_of_the_rollback(ada):
     ada.must("rollback --yes")
     ada.compose({"web": {**WEB, "environment": {"LOG": "debug"}}})
@@ -237,7 +243,8 @@ def test_a_lifted_rollback_ends_with_the_next_up(ada):
     assert notes.list_numbers(ada) == ["3 runs", 2, 1]
 
 
-@pytest.mark.parametrize("number", variations.sample([1, 2], every=2))
+@pytest.mark.long
+@pytest.mark.parametrize("number", [1, 2])
 def test_a_rollback_holds_after_an_earlier_one_was_lifted(ada, number):
     ada.release("v3")
     ada.must("rollback --yes")
@@ -249,6 +256,7 @@ def test_a_rollback_holds_after_an_earlier_one_was_lifted(ada, number):
     assert ada.lab.running() == {"web": f"v{number}"}
 
 
+@pytest.mark.long
 def test_the_advice_for_one_service_lifts_only_its_rollback(pair):
     pair.code("v2", "api")
     pair.release("v2")
@@ -273,6 +281,7 @@ def test_a_failed_fix_does_not_end_the_rollback(ada):
     assert ada.lab.running() == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_a_failed_build_does_not_protect_the_bad_release(ada):
     ada.code("typo")
     assert ada.run("up --yes").code
@@ -411,6 +420,7 @@ def test_the_data_disk_gets_a_snapshot_before_its_service_restarts(
     assert [*taken, fast_lab.running()] == [{"web": "v2"}, {"web": "v1"}]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("services", "expected"),
     [
@@ -433,6 +443,7 @@ def test_a_release_that_cannot_be_undone_is_an_error(ada, services, expected):
     assert notes.read_web(ada.lab).mounts == before
 
 
+@pytest.mark.long
 def test_a_renamed_service_makes_the_rollback_of_the_others_incomplete(pair):
     pair.compose({"api": notes.API, "site": WEB})
     pair.code("v2", "api")

@@ -230,6 +230,7 @@ def test_a_sleeping_environment_is_woken(cluster):
     assert (result.code, cluster.timeouts) == (1, [])
 
 
+@pytest.mark.long
 def test_a_failed_job_explains_its_drift_until_it_is_fixed(cluster):
     cluster.deploy(migrate=notes.JOB)
     cluster.ada.code("broken")
@@ -264,6 +265,7 @@ def test_a_failed_release_explains_its_drift_until_the_rollback(cluster):
     assert cluster.examine() == []
 
 
+@pytest.mark.long
 def test_a_renamed_service_does_not_wait_for_the_disk(cluster):
     cluster.deploy()
     cluster.ada.compose({"web": WEB, "store": notes.DATABASE}, volumes=notes.VOLUMES)

@@ -41,6 +41,7 @@ def test_a_compose_file_in_the_build_context_does_not_end_a_rollback(fast_lab):
     assert fast_lab.running() == {"web": "v1", "app": "app:1=first"}
 
 
+@pytest.mark.long
 def test_excluding_untracked_files_as_advised_makes_machines_agree(fast_lab):
     ada = fast_lab.start({"web": WEB}, {".gitignore": "cache/\n"})
     ada.write("web/cache/pages/index.html", "local")
@@ -70,6 +71,7 @@ def test_a_lost_service_returns_with_its_recorded_digest(fast_lab):
     assert fast_lab.running() == {"db": "mysql:9=first"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("defaults", "option", "expected"),
     [
@@ -93,13 +95,14 @@ def test_a_replaced_service_follows_its_tag_only_if_an_update_would(
     assert fast_lab.running() == {"app": f"app:1={expected}"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("kind", "settings", "up"),
     [
         ("fast_lab", {}, "up --yes --pull"),
         ("fast_lab", {"defaultsVersion": 1}, "up --yes"),
         ("fast_lab", {"mirroredImages": ["*"]}, "up --yes --pull"),
-        pytest.param("lab", {}, "up --yes --pull", marks=pytest.mark.long),
+        ("lab", {}, "up --yes --pull"),
     ],
 )
 def test_a_fix_under_the_same_tag_ends_a_rollback(request, kind, settings, up):

@@ -10,6 +10,9 @@ import pytest
 from tests.team import checkouts, released_version
 from tests.team.lab import FAST, WEB, Lab
 
+# In CI, tests/e2e/test_upgrade.py upgrades real hosts.
+pytestmark = pytest.mark.long
+
 SERVICES = {
     "web": WEB,
     "db": {"image": "mysql:9", "volumes": ["data:/data"], "deploy": FAST},
@@ -82,12 +85,8 @@ def list_numbers(result):
     "first_run",
     [
         pytest.param(lambda ada: ada.run("up --yes"), id="up"),
-        pytest.param(
-            lambda ada: ada.pulumi(PLAIN_UP), id="pulumi-up", marks=pytest.mark.long
-        ),
-        pytest.param(
-            lambda ada: ada.run("rollback --yes"), id="rollback", marks=pytest.mark.long
-        ),
+        pytest.param(lambda ada: ada.pulumi(PLAIN_UP), id="pulumi-up"),
+        pytest.param(lambda ada: ada.run("rollback --yes"), id="rollback"),
     ],
 )
 def test_an_upgrade_keeps_the_history_and_restarts_nothing(lab, old, ada, first_run):
@@ -110,7 +109,6 @@ def test_an_upgrade_keeps_the_history_and_restarts_nothing(lab, old, ada, first_
     assert list_numbers(after) == [(3, False), (2, False), (1, True)]
 
 
-@pytest.mark.long
 def test_a_release_with_plain_pulumi_continues_the_numbers(lab, ada):
     ada.code("v4")
     commit = ada.commit()
@@ -124,7 +122,6 @@ def test_a_release_with_plain_pulumi_continues_the_numbers(lab, ada):
     assert lab.running()["web"] == "v2"
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("number", "version"), [("1", "v1"), ("", "v2")])
 def test_a_rollback_holds_if_it_is_the_first_command_after_the_upgrade(
     lab, ada, number, version
@@ -138,7 +135,6 @@ def test_a_rollback_holds_if_it_is_the_first_command_after_the_upgrade(
     assert list_tasks(lab) == tasks
 
 
-@pytest.mark.long
 def test_a_stack_that_the_old_version_promoted_keeps_its_images(lab, old, ada):
     old.must(ada, "pulumi stack init prod")
     old.must(ada, "promote --from dev -s prod --yes")
@@ -152,7 +148,6 @@ def test_a_stack_that_the_old_version_promoted_keeps_its_images(lab, old, ada):
     assert list_history(ada.must("releases -s prod --json")) == before
 
 
-@pytest.mark.long
 def test_a_promotion_that_ci_did_not_commit_is_reported_until_it_is_repeated(
     lab, old, ada
 ):
@@ -173,7 +168,6 @@ def test_a_promotion_that_ci_did_not_commit_is_reported_until_it_is_repeated(
     assert list_tasks(lab, "prod") == tasks
 
 
-@pytest.mark.long
 def test_a_rollback_of_the_old_version_does_not_hold(lab, ada):
     update = ada.must("up --yes")
 
@@ -182,7 +176,6 @@ def test_a_rollback_of_the_old_version_does_not_hold(lab, ada):
     assert list_numbers(ada.must("releases --json"))[:2] == [(4, True), (3, False)]
 
 
-@pytest.mark.long
 def test_the_new_defaults_name_their_restarts_and_stop_an_up_of_the_old_version(
     lab, old, ada
 ):
@@ -204,7 +197,6 @@ def test_the_new_defaults_name_their_restarts_and_stop_an_up_of_the_old_version(
     assert has_record(ada)
 
 
-@pytest.mark.long
 def test_a_rollback_of_a_colleague_with_the_old_version_is_recognized(lab, old, ada):
     ada.release("v4")
     bob = ada.clone("bob")
@@ -223,7 +215,6 @@ def test_a_rollback_of_a_colleague_with_the_old_version_is_recognized(lab, old, 
     assert list_numbers(ada.must("releases --json"))[0] == (5, True)
 
 
-@pytest.mark.long
 def test_an_up_of_the_old_version_ends_a_rollback_and_keeps_the_history(lab, old, ada):
     ada.release("v4")
     ada.must("rollback --yes")
@@ -246,7 +237,6 @@ def test_an_up_of_the_old_version_ends_a_rollback_and_keeps_the_history(lab, old
     assert lab.running()["web"] == "v2"
 
 
-@pytest.mark.long
 def test_an_up_of_the_old_version_ends_a_promotion(lab, old, ada):
     ada.must("pulumi stack init prod")
     ada.must("promote --from dev -s prod --yes")
@@ -259,7 +249,6 @@ def test_an_up_of_the_old_version_ends_a_promotion(lab, old, ada):
     assert lab.running("prod")["web"] == "v2"
 
 
-@pytest.mark.long
 def test_a_rollback_takes_a_snapshot_before_the_first_update_of_this_version(ada):
     assert "notes_web: Snapshot before-up-" in ada.must("rollback 1 --yes").text
 

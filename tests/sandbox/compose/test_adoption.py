@@ -136,6 +136,7 @@ def test_adopting_a_docker_stack_restarts_no_task(stack, file):
     assert _list_names(stack.engine, "secrets") == ["shop_password"]
 
 
+@pytest.mark.long
 def test_an_adopted_stack_does_not_change_in_the_next_run(stack, file):
     _deploy(stack.engine, file, 3)
     stack.up(file, "shop")
@@ -204,6 +205,7 @@ def test_adoption_replaces_an_object_with_other_content(stack, file, changed):
     assert f"shop_{changed}" not in names
 
 
+@pytest.mark.long
 def test_changed_network_options_update_services_in_place(stack, file):
     stack.up(file, "shop")
     before = _map_running_tasks(stack.engine)
@@ -277,6 +279,7 @@ secrets: {hidden: {external: true, name: hidden}}
 """
 
 
+@pytest.mark.long
 def test_external_objects_are_found_by_name(stack, tmp_path):
     file = _write(tmp_path, _EXTERNAL.replace("[outside, hosts]", "[outside]"))
     with pytest.raises(kit.ResourceError) as caught:

@@ -158,6 +158,7 @@ def _list_job_tasks(engine):
     ]
 
 
+@pytest.mark.long
 def test_pulumi_manages_an_adopted_stack(engine, project):
     _deploy(engine, project.folder)
     deployed = _map_running_tasks(engine)
