@@ -1,5 +1,6 @@
 """Whether the manual agrees with the project: links, commands, messages and tables."""
 
+import itertools
 import pathlib
 import posixpath
 import re
@@ -24,6 +25,8 @@ _RUN_WHOLE = {
 }
 # Its examples are only parsed.
 _GENERATED = "docs/commands.md"
+# These shell operators end a command's arguments.
+_OPERATORS = ("<", ">", ">>", "|")
 _SECTION = re.compile(r'"((?:docs|examples/[\w-]+)/[\w-]+\.md#[\w-]+)"')
 
 
@@ -52,9 +55,8 @@ def list_printed(page, program):
     lines += re.findall(r"`([^`]+)`", manual.BLOCK.sub("", text))
     for line in lines:
         if line.startswith(f"{program} "):
-            # What follows is for the shell.
-            command, *_ = re.split(r" (?:<|>|>>|\|) ", line)
-            yield shlex.split(command, comments=True)[1:]
+            _, *words = shlex.split(line, comments=True)
+            yield list(itertools.takewhile(lambda word: word not in _OPERATORS, words))
 
 
 def list_played():
