@@ -31,6 +31,22 @@ def construct(kind, name, **inputs):
 
 networks = ["203.0.113.0/24"]
 """
+# Without its jump host, a new swarm has no provider, and Pulumi ends the whole update.
+_WEST_JUMP_HOST_LAST = """
+others = []
+
+async def list_others():
+    return others
+
+def order_machines(args):
+    if args.type_.endswith(":VirtualMachine"):
+        if args.name.startswith("west-net-jump"):
+            last = pulumi.ResourceOptions(depends_on=pulumi.Output.from_input(list_others()))
+            return pulumi.ResourceTransformationResult(args.props, args.opts.merge(last))
+        others.append(args.resource)
+
+pulumi.runtime.register_stack_transformation(order_machines)
+"""
 _PROGRAM = """
 account = {"address": "company.example.org", "username": "team", "password": "secret"}
 docker.Provider("company", registry_auth=[account])
@@ -190,7 +206,7 @@ def test_swarms_of_parts_share_only_their_network(tmp_path):
 
 @pytest.mark.long
 def test_clusters_are_told_apart_after_a_failed_first_up(tmp_path):
-    with make_stack(tmp_path, _PROGRAM).open() as stack:
+    with make_stack(tmp_path, _WEST_JUMP_HOST_LAST + _PROGRAM).open() as stack:
         stack.configure(size=small_stack.UNAVAILABLE)
         assert "west-net-jump" in stack.project.up("--continue-on-error").error
         export = stack.project.export()
