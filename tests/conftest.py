@@ -8,6 +8,7 @@ import signal
 import pytest
 
 from azure_swarm.providers.swarm.transport import tags
+from tests.doubles import ssh_server
 
 # No test asks a real registry about a tag, and no provider that a test starts does.
 os.environ[tags.ONLY_MANAGERS] = "1"
@@ -16,6 +17,10 @@ gc.set_threshold(100_000)
 # A program that is refused leaves futures with its error. Within a test, pytest captures
 # their reports; between two tests, they would fill the terminal.
 logging.getLogger("asyncio").addHandler(logging.NullHandler())
+
+
+def pytest_configure():
+    ssh_server.add_clients_to_path()
 
 
 def pytest_collection_finish():

@@ -34,6 +34,7 @@ from azure_swarm.components import validators
 from azure_swarm.operate import messages, settings_files
 from azure_swarm.providers.swarm.volumes import snapshots
 from tests import load, smoke_failure
+from tests.doubles import ssh_server
 from tests.e2e import environment
 
 RECORD = environment.CHECKOUT / "docs/azure-smoke.md"
@@ -445,6 +446,7 @@ def require_operator(stack: str, cloud: str, folder: pathlib.Path) -> None:
 
 def main(arguments: Sequence[str]) -> int:
     """Run the command line and return its exit code."""
+    ssh_server.add_clients_to_path()
     parser = argparse.ArgumentParser(prog="python -m tests.smoke", description=__doc__)
     parser.add_argument(
         "--stack",

@@ -8,6 +8,7 @@ import dataclasses
 import getpass
 import http.server
 import json
+import os
 import pathlib
 import secrets
 import shutil
@@ -160,6 +161,12 @@ def find_client(name: str) -> str:
     return shutil.which(name) or str(
         pathlib.Path(find_sshd()).parent / "usr/bin" / name
     )
+
+
+def add_clients_to_path() -> None:
+    """Let tests and commands find OpenSSH's client, which a minimal Debian is missing."""
+    if not shutil.which("ssh"):
+        os.environ["PATH"] += os.pathsep + os.path.dirname(find_client("ssh"))
 
 
 @contextlib.contextmanager

@@ -61,7 +61,10 @@ def _serve_python(leaving):
             pass_fds=[listener.fileno()],
             env={**os.environ, "AZURE_SWARM_LEAVING": str(leaving)},
         )
-        yield listener.getsockname()[1]
+        port = listener.getsockname()[1]
+        # Wait for Python to start, which must not count against a probe's timeout.
+        get_status(f"http://127.0.0.1:{port}/", seconds=120)
+        yield port
         process.terminate()
         process.wait()
 
@@ -94,9 +97,9 @@ def _serve_bash(leaving):
         thread.join()
 
 
-def get_status(url):
+def get_status(url, seconds=5):
     try:
-        with urllib.request.urlopen(url, timeout=5) as answer:
+        with urllib.request.urlopen(url, timeout=seconds) as answer:
             return int(answer.status)
     except urllib.error.HTTPError as error:
         return error.code
