@@ -210,6 +210,8 @@ def test_clusters_are_told_apart_after_a_failed_first_up(tmp_path):
         stack.configure(size=small_stack.UNAVAILABLE)
         assert "west-net-jump" in stack.project.up("--continue-on-error").error
         export = stack.project.export()
+        stack.configure(size="Standard_B2als_v2")
+        assert stack.project.up().error == ""
 
     east, west = (clusters.select(export, name) for name in ("east", "west"))
 
