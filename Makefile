@@ -125,7 +125,7 @@ test-long: setup ## Run the tests with the mark `long` (several hours)
 
 test-release: setup ## Run every suite that CI omits, and resume after an interruption (many hours; LIST=1: only list the results; ONLY=day-two: one suite; AGAIN=1: repeat passed cases)
 	@env -u MAKEFLAGS -u ONLY -u LIST -u AGAIN $(python) -m tests.release $(addprefix --suite=,$(call typed,ONLY)) \
-		$(if $(call typed,LIST),$(call flag,LIST,--list)) $(if $(call typed,AGAIN),$(call flag,AGAIN,--again))
+		$(call flag,LIST,--list) $(if $(call typed,AGAIN),$(call flag,AGAIN,--again))
 
 test-all: test-ci test-long ## Run `test-ci` and `test-long`
 

@@ -7,6 +7,7 @@ every selected case has passed or skipped itself.
 import argparse
 import collections
 import concurrent.futures
+import pathlib
 import queue
 import sys
 import tempfile
@@ -31,18 +32,22 @@ def main(arguments: Sequence[str]) -> int:
     with tempfile.TemporaryDirectory(prefix="azure-swarm-release-") as folder:
         pool = [clones.create(folder) for _ in range(options.jobs)]
         selection = _select(pool[0], options.suite, options.paths)
-        _register(selection, options.paths)
-        if options.again:
-            _reset(selection)
         if options.list:
             return _report(selection)
+        _register(selection, options.paths)
+        if options.again:
+            for suite, cases in selection.items():
+                results.reset(checkout.ROOT, suite.name, cases)
         try:
-            successes = [_run(suite, cases, pool) for suite, cases in selection.items()]
+            for suite, cases in selection.items():
+                _run(suite, cases, pool)
         except KeyboardInterrupt:
             _report(selection)
-            print("The run was interrupted. Run `make test-release` to continue.")
+            print(
+                "Interrupted. To continue, repeat the command without AGAIN or --again."
+            )
             return _INTERRUPTED
-    return _report(selection) or int(not all(successes))
+    return _report(selection)
 
 
 def _parse(arguments: Sequence[str]) -> argparse.Namespace:
@@ -69,6 +74,12 @@ def _parse(arguments: Sequence[str]) -> argparse.Namespace:
     options = parser.parse_args(arguments)
     if options.paths and len(options.suite) != 1:
         parser.error("paths need exactly one --suite")
+    for path in options.paths:
+        (roots,) = (suite.paths for suite in suites.ALL if suite.name in options.suite)
+        if "::" in path or not any(map(pathlib.Path(path).is_relative_to, roots)):
+            parser.error(
+                f"expected a file or folder in {', '.join(roots)}; got '{path}'"
+            )
     if options.jobs < 1:
         parser.error(f"--jobs must be at least 1; got {options.jobs}")
     return options
@@ -94,44 +105,41 @@ def _register(selection: Selection, paths: list[str]) -> None:
                 del stored[name, case]
 
 
-def _reset(selection: Selection) -> None:
-    with results.edit(checkout.ROOT) as stored:
-        for suite, cases in selection.items():
-            for case in cases:
-                failures = stored[suite.name, case].failures
-                stored[suite.name, case] = results.Result(failures=failures)
-
-
 def _get_results(suite: suites.Suite, cases: list[str]) -> dict[str, results.Result]:
     stored = results.read(checkout.ROOT)
     return {case: stored.get((suite.name, case), results.Result()) for case in cases}
 
 
-def _run(suite: suites.Suite, cases: list[str], pool: list[clones.Clone]) -> bool:
-    """Run the files with unfinished cases, and return whether each process succeeded."""
-    files = dict.fromkeys(
-        case.partition("::")[0]
-        for case, result in _get_results(suite, cases).items()
-        if not result.is_finished
-    )
+def _run(suite: suites.Suite, cases: list[str], pool: list[clones.Clone]) -> None:
+    """Run the files that have unfinished cases."""
+    before = _get_results(suite, cases)
+    unfinished = [case for case in cases if not before[case].is_finished]
+    files = list(dict.fromkeys(map(_get_file, unfinished)))
     if not files:
-        return True
-    batches = [[file] for file in files] if suite.parallel else [list(files)]
+        return
+    batches = [[file] for file in files] if suite.parallel else [files]
     idle_clones = queue.SimpleQueue()
     for clone in pool:
         idle_clones.put(clone)
 
-    def run_in_idle_clone(batch: list[str]) -> bool:
+    def run_in_idle_clone(batch: list[str]) -> tuple[list[str], str, bool]:
         clone = idle_clones.get()
         try:
-            return _run_batch(suite, batch, clone)
+            commit = clone.update()
+            return batch, commit, _run_batch(suite, batch, clone)
         finally:
             idle_clones.put(clone)
 
     # After Ctrl-C, the executor waits until pytest has removed its sandboxes.
     with concurrent.futures.ThreadPoolExecutor(len(pool)) as executor:
-        successes = list(executor.map(run_in_idle_clone, batches))
-    return all(successes)
+        for batch, commit, passed in executor.map(run_in_idle_clone, batches):
+            if not passed:
+                own_cases = [case for case in cases if _get_file(case) in batch]
+                _record_crash(suite, own_cases, commit)
+
+
+def _get_file(case: str) -> str:
+    return case.partition("::")[0]
 
 
 def _run_batch(suite: suites.Suite, files: list[str], clone: clones.Clone) -> bool:
@@ -140,11 +148,18 @@ def _run_batch(suite: suites.Suite, files: list[str], clone: clones.Clone) -> bo
     log = _LOGS / f"{name.replace('/', '-')}-{time.strftime('%Y%m%d-%H%M%S')}.log"
     _say(f"Running {name}. Log: {log.relative_to(checkout.ROOT)}")
     started = time.monotonic()
-    clone.update()
     passed = clone.run(suite, files, log)
     outcome = "passed" if passed else "did not pass"
     _say(f"{name} {outcome} ({time.monotonic() - started:.0f} s).")
     return passed
+
+
+def _record_crash(suite: suites.Suite, cases: list[str], commit: str) -> None:
+    """Fail the case at which pytest stopped, unless pytest has recorded a failure itself."""
+    latest = _get_results(suite, cases)
+    if all(result.outcome != "failed" for result in latest.values()):
+        case = next((case for case in cases if not latest[case].is_finished), cases[-1])
+        results.record(checkout.ROOT, (suite.name, case), "failed", commit, seconds=0)
 
 
 def _say(line: str) -> None:
@@ -165,6 +180,8 @@ def _report(selection: Selection) -> int:
             unfinished += not result.is_finished
             if result.outcome in ("failed", "skipped"):
                 print(f"       {result.outcome}: {case}")
+            elif result.failures:
+                print(f"       failed earlier: {case}")
     print(f"{results.FILE} lists every case.")
     return 1 if unfinished else 0
 

@@ -20,11 +20,13 @@ class Clone:
 
     folder: pathlib.Path
 
-    def update(self) -> None:
-        """Switch to the checkout's current commit."""
+    def update(self) -> str:
+        """Switch to the checkout's current commit, and return it."""
         git = ["git", "-C", str(self.folder)]
         subprocess.run([*git, "fetch", "-q", "origin", "HEAD"], check=True)
         subprocess.run([*git, "checkout", "-qf", "--detach", "FETCH_HEAD"], check=True)
+        command = [*git, "rev-parse", "--short=8", "HEAD"]
+        return subprocess.check_output(command, text=True).strip()
 
     def list_cases(self, suite: suites.Suite, paths: Sequence[str]) -> list[str]:
         """Return the node IDs of the suite's cases under these paths."""
@@ -48,7 +50,8 @@ class Clone:
         with log.open("w") as file:
             for command in (*suite.setup, tests):
                 exit_code = subprocess.call(
-                    command,
+                    # If the runner is killed, interrupt pytest too.
+                    ["setpriv", "--pdeathsig=INT", *command],
                     cwd=self.folder,
                     env=_make_variables(suite),
                     stdin=subprocess.DEVNULL,

@@ -18,6 +18,7 @@ class Recorder:
         self._suite = config.getoption("--release-suite")
         self._commit = measurement.describe_commit()
         self._reports: list[pytest.TestReport] = []
+        self._passed: list[str] = []
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
@@ -42,6 +43,8 @@ class Recorder:
         if report.failed:
             # An interrupted run never reaches pytest's own summary.
             self._config.get_terminal_writer().line(f"\n{report.longreprtext}")
+        if report.failed and report.when == "teardown":
+            self._reset_file(report.fspath)
         if "failed" in outcomes:
             return
         if report.failed:
@@ -54,10 +57,14 @@ class Recorder:
     def _record(self, case: str, outcome: str) -> None:
         key = (self._suite, case)
         seconds = round(sum(report.duration for report in self._reports))
-        with results.edit(measurement.RESULTS_ROOT) as stored:
-            failures = stored.get(key, results.Result()).failures
-            failures += outcome == "failed"
-            stored[key] = results.Result(outcome, self._commit, seconds, failures)
+        results.record(measurement.RESULTS_ROOT, key, outcome, self._commit, seconds)
+        if outcome == "passed":
+            self._passed.append(case)
+
+    def _reset_file(self, file: str) -> None:
+        """Repeat a file after a failed teardown, which may belong to an earlier case."""
+        cases = [case for case in self._passed if case.startswith(f"{file}::")]
+        results.reset(measurement.RESULTS_ROOT, self._suite, cases)
 
 
 def _list_module_fixtures(item: pytest.Item) -> set[tuple[str, str]]:

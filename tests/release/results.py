@@ -8,6 +8,7 @@ import csv
 import fcntl
 import os
 import pathlib
+import sys
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -38,10 +39,38 @@ def read(root: pathlib.Path) -> Results:
         return {}
     with (root / FILE).open(newline="") as file:
         rows = list(csv.reader(file, delimiter="\t"))
-    return {
-        (suite, case): Result(outcome, commit, int(seconds), int(failures))
-        for suite, case, outcome, commit, seconds, failures in rows[1:]
-    }
+    results = {}
+    for number, row in enumerate(rows[1:], start=2):
+        if not row:
+            continue
+        try:
+            suite, case, outcome, commit, seconds, failures = row
+            result = Result(outcome, commit, int(seconds), int(failures))
+        except ValueError:
+            sys.exit(
+                f"{FILE}:{number}: expected a result; got {row}. Delete this line."
+            )
+        if (suite, case) in results:
+            sys.exit(f"{FILE}:{number}: {case} has two results. Delete the older one.")
+        results[suite, case] = result
+    return results
+
+
+def record(
+    root: pathlib.Path, key: tuple[str, str], outcome: str, commit: str, seconds: int
+) -> None:
+    """Store the outcome of a case, and count it if it is a failure."""
+    with edit(root) as results:
+        failures = results.get(key, Result()).failures + (outcome == "failed")
+        results[key] = Result(outcome, commit, seconds, failures)
+
+
+def reset(root: pathlib.Path, suite: str, cases: list[str]) -> None:
+    """Make cases pending again, but keep their counts of failures."""
+    with edit(root) as results:
+        for case in cases:
+            failures = results.get((suite, case), Result()).failures
+            results[suite, case] = Result(failures=failures)
 
 
 @contextlib.contextmanager

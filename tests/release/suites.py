@@ -4,8 +4,8 @@ import dataclasses
 
 from tests import engines
 
-# New replicas can absorb a surge only if other tests leave the CPUs to them.
-_AUTOMATION = "tests/e2e/test_automation.py"
+# These files check response times in containers, so they need the CPUs for themselves.
+_ALONE = ("tests/e2e/test_automation.py", "tests/setup/test_bare_debian.py")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -46,7 +46,12 @@ ALL = [
     Suite(
         "long",
         ("tests",),
-        options=("-m", "long", "--ignore=tests/kernel", f"--ignore={_AUTOMATION}"),
+        options=(
+            "-m",
+            "long",
+            "--ignore=tests/kernel",
+            *(f"--ignore={file}" for file in _ALONE),
+        ),
         setup=(
             ("azure_swarm/sandbox/images/build", "blobs"),
             ("tools/setup/judge", "registry"),
@@ -55,7 +60,7 @@ ALL = [
         wrapper=("nice", "-n", "5"),
         parallel=True,
     ),
-    Suite("automation", (_AUTOMATION,), options=("-m", "long")),
+    Suite("long-alone", _ALONE, options=("-m", "long")),
     Suite(
         "kernel",
         ("tests/kernel/test_ordinary_kernel.py",),

@@ -109,8 +109,7 @@ def test_only_a_failed_case_runs_again_and_each_result_names_its_commit(reposito
     assert (resumed.returncode, repository.ran) == (0, ["second"])
     assert f"3 passed on {repository.first_commit}\n" in resumed.stdout
     assert f"1 passed on {fix}\n" in resumed.stdout
-    stored = results.read(repository.root)
-    assert stored["small", "tests/test_cases.py::test_second"].failures == 1
+    assert "failed earlier: tests/test_cases.py::test_second" in resumed.stdout
 
 
 def test_a_killed_run_resumes_at_the_interrupted_case(repository):
@@ -132,12 +131,52 @@ def test_ctrl_c_cleans_up_and_the_scenario_restarts_at_its_first_step(repository
     assert repository.ran == ["deploy", "change", "cleanup"]
 
 
-@pytest.mark.parametrize("plan", [{"cleanup": "1 / 0"}, {"change": "os._exit(0)"}])
-def test_a_case_that_does_not_end_cleanly_has_not_passed(repository, plan):
-    run = repository.run(**plan)
+@pytest.mark.parametrize(
+    "crash", ["os._exit(0)", "import atexit; atexit.register(os._exit, 139)"]
+)
+def test_a_case_whose_process_crashes_has_not_passed(repository, crash):
+    run = repository.run(change=crash)
 
     assert run.returncode == 1
     assert "3 passed on" in run.stdout
+
+
+def test_a_failed_cleanup_is_repeated_even_if_the_last_case_does_not_need_it(
+    repository,
+):
+    repository.cases.write_text(f"{CASES}def test_last(): pass")
+    repository.commit()
+
+    assert repository.run(cleanup="1 / 0").returncode == 1
+    assert repository.run(cleanup="1 / 0").returncode == 1
+
+
+def test_pytest_ends_when_only_the_runner_is_killed(repository):
+    repository.run(
+        first="import fcntl; fcntl.flock(os.open(folder, os.O_RDONLY), fcntl.LOCK_EX)",
+        second="os.kill(os.getppid(), signal.SIGKILL); signal.pause()",
+    )
+
+    # The lock is released when pytest's process ends.
+    assert subprocess.call(["flock", "--wait=60", repository.plans, "true"]) == 0
+    assert repository.ran == ["first", "second"]
+
+
+@pytest.mark.parametrize("path", ["docs", "/tests", "tests/test_cases.py::test_first"])
+def test_a_path_must_be_a_file_or_folder_of_the_suite(repository, path):
+    run = repository.run("--suite=small", path)
+
+    assert (run.returncode, repository.ran) == (2, [])
+    assert f"expected a file or folder in tests; got '{path}'" in run.stderr
+
+
+@pytest.mark.parametrize("line", ["=======", "small\ta\tpassed\t1234\t0\t0"])
+def test_a_badly_merged_line_is_named(repository, line):
+    file = repository.root / results.FILE
+    file.write_text(f"heading\nsmall\ta\tfailed\t1234\t0\t1\n\n{line}\n")
+
+    with pytest.raises(SystemExit, match=r"results\.tsv:4: "):
+        results.read(repository.root)
 
 
 def test_passed_cases_run_again_only_on_request(repository):
