@@ -39,6 +39,7 @@ def test_every_host_that_needs_a_restart_is_restarted(scenarios):
 
 
 def test_no_other_host_is_restarted(scenarios):
+    scenarios.settle()
     before = list_boots(scenarios)
 
     output = scenarios.env.make("reboot")
