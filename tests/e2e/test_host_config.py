@@ -93,7 +93,7 @@ def test_a_file_and_a_package_arrive_in_place_and_unseen(env, traffic):
 
     assert run(env, "cat /etc/agent; stat -c ' %a' /etc/agent") == f"{SECRET} 600"
     assert run(env, "hello") == "Hello, world!"
-    assert "in place: writes /etc/agent; installs hello" in preview
+    assert "the running host: writes /etc/agent; installs hello" in preview
     assert (list_nodes(env), list_tasks(env)) == before
     assert env.changes() == {}
     seen = [preview, output, env.pulumi("stack", "export"), run(env, "journalctl")]
