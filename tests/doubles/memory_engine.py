@@ -11,6 +11,8 @@ from azure_swarm.providers.swarm.transport import ssh_hosts
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
 from tests.doubles import memory_swarm, virtual_time
 
+# moby, daemon/cluster/noderunner.go
+_AGENT_STOP_SECONDS = 15
 _LOCKED = (
     "Swarm is encrypted and needs to be unlocked before it can be used. "
     'Please use "docker swarm unlock" to unlock it.'
@@ -56,6 +58,10 @@ class Engine:
             )
         if path.startswith("/distribution/"):
             await asyncio.sleep(self._leading_swarm().objects.registry_seconds)
+        if path == "/swarm/leave" and self._machine.leave_timeouts:
+            self._machine.leave_timeouts -= 1
+            await asyncio.sleep(_AGENT_STOP_SECONDS)
+            raise EngineError(500, "context deadline exceeded")
         if method == "GET":
             return self._answer(method, path, query or {}, body, registry_auth)
         with self._machines.changed(f"{method} {path}"):

@@ -70,6 +70,8 @@ class Machine:
     engine_up: bool = True
     starting: int = 0
     """The steps until an engine that has restarted is back in its swarm."""
+    leave_timeouts: float = 0
+    """How many requests to leave fail because the swarm agent stops too slowly."""
 
 
 class Swarm:

@@ -342,8 +342,7 @@ async def await_drained(
     try:
         await await_end(client, node_id, None, f"the tasks of node '{host}'", seconds)
     except waiting.DeadlineReached:
-        tasks = await convergence.list_tasks(client, {"node": [node_id]})
-        busy = {task["ServiceID"] for task in rollout_status.list_in(tasks, "running")}
+        busy = {task["ServiceID"] for task in await _list_started(client, node_id)}
         services = await client.request("GET", "/services") or []
         jobs = {
             service["ID"]: service["Spec"]["Name"]
@@ -372,8 +371,7 @@ async def await_end(
     """
 
     async def list_running() -> list[Any]:
-        tasks = await convergence.list_tasks(client, {"node": [node_id]})
-        running = rollout_status.list_in(tasks, "running")
+        running = await _list_started(client, node_id)
         if services is None:
             return running
         return [task for task in running if task["ServiceID"] in services]
@@ -382,6 +380,12 @@ async def await_end(
     waiter = waiting.Waiter(f"{what} to end", max(seconds, grace))
     while left := await list_running():
         await waiter.pause(f"{len(left)} running tasks")
+
+
+async def _list_started(client: SwarmClient, node_id: str) -> list[ApiObject]:
+    """List a node's tasks whose containers run, even if they are not healthy yet."""
+    tasks = await convergence.list_tasks(client, {"node": [node_id]})
+    return rollout_status.list_in(tasks, "starting", "running")
 
 
 async def release(client: SwarmClient, node_id: str, seconds: float) -> None:

@@ -42,6 +42,10 @@ _CERTAIN_SECONDS = 90
 _NO_MEMBER = "not part of a swarm"
 _STILL_MANAGER = "participating as a manager"
 _JOIN_CONTINUES = "Timeout was reached before node joined"
+# Docker waits 15 seconds for its swarm agent, which is too short if a container is still stopping.
+# Only another request then completes the leave.
+_AGENT_STILL_STOPS = "context deadline exceeded"
+_LEAVE_ATTEMPTS = 6
 _WAITS = {
     Verb.AWAIT_QUORUM: "waiting for a leader and reachable managers",
     Verb.AWAIT_MANAGERS: "waiting for all managers",
@@ -458,11 +462,19 @@ async def leave_swarm(client: SwarmClient, host: str, *, by_force: bool) -> None
     """Make a host leave its swarm, succeeding if it has already left."""
     engine = await client.hosts.engine(host)
     query = {"force": "true"} if by_force else {}
-    try:
-        await engine.request("POST", "/swarm/leave", query=query)
-    except EngineError as error:
-        if _NO_MEMBER not in str(error):
-            raise
+    for _ in range(_LEAVE_ATTEMPTS):
+        try:
+            await engine.request("POST", "/swarm/leave", query=query)
+            return
+        except EngineError as error:
+            if _NO_MEMBER in str(error):
+                return
+            if _AGENT_STILL_STOPS not in str(error):
+                raise
+    raise kit.ResourceError(
+        f"Docker on host '{host}' timed out {_LEAVE_ATTEMPTS} times while leaving the swarm "
+        f"({_AGENT_STILL_STOPS}). Stop the host's VM, then run the command again."
+    )
 
 
 async def find_address(client: SwarmClient, host: str) -> str:

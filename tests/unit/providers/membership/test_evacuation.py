@@ -210,7 +210,8 @@ def test_services_may_be_deleted_at_any_time_during_a_leave(at, monkeypatch):
     assert provider.names("worker") == ["worker-1"]
 
 
-def test_a_drain_respects_grace_periods():
+@pytest.mark.parametrize("state", ["running", "starting"])
+def test_a_drain_respects_grace_periods(state):
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
     node = provider.join_all()["worker-0"]
     template = {
@@ -221,9 +222,13 @@ def test_a_drain_respects_grace_periods():
         {"name": "web", "spec": {"TaskTemplate": template, "Mode": {"Global": {}}}},
     )
     provider.swarm.objects.stopping_seconds = 250
+    tasks = provider.swarm.objects.tasks.values()
+    (task,) = (task for task in tasks if task["NodeID"] == node.id)
+    task["Status"]["State"] = state
 
     provider.delete(node)
 
+    assert task["Status"]["State"] == "shutdown"
     assert node.id not in provider.swarm.nodes
 
 

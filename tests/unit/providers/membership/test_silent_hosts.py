@@ -132,6 +132,33 @@ def test_a_host_that_the_managers_do_not_hear_from_leaves_by_force(host):
     assert node.id not in provider.swarm.nodes
 
 
+@pytest.mark.parametrize("is_cut_off", [False, True])
+def test_a_host_leaves_although_its_swarm_agent_stops_slowly(is_cut_off):
+    provider, node = _make()
+    provider.machines.all["worker-1"].leave_timeouts = 2
+    if is_cut_off:
+        _cut_off(provider, "worker-1")
+
+    provider.delete(node)
+
+    assert provider.machines.all["worker-1"].state == "inactive"
+    assert node.id not in provider.swarm.nodes
+
+
+def test_a_host_whose_swarm_agent_hangs_is_removed_after_its_vm_is_stopped():
+    provider, node = _make()
+    provider.machines.all["worker-1"].leave_timeouts = math.inf
+    with pytest.raises(
+        kit.ResourceError, match=r"host 'worker-1' .* Stop the host's VM"
+    ):
+        provider.delete(node)
+
+    provider.machines.kill("worker-1")
+    provider.delete(node)
+
+    assert node.id not in provider.swarm.nodes
+
+
 def test_a_node_that_dies_while_it_is_emptied_leaves_no_constraint():
     provider, node = _make()
     service = provider.create("Service", {"name": "web", "spec": _SPEC})
