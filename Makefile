@@ -112,7 +112,7 @@ test: setup ## Run `check` and `smoke` on your machine
 test-smoke:
 	@env -u MAKEFLAGS $(python) -m tests.smoke
 
-test-ci: test ## Run `test` and the other test suites, without the long proofs (45 to 70 minutes)
+test-ci: test ## Run `test` and the other test suites, without the long tests (about 40 minutes on two cores)
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked='not long'
 
 test-long: setup ## Run the tests with the mark `long` (several hours)
