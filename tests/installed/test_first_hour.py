@@ -286,6 +286,7 @@ def test_the_guide_for_azure_works_word_for_word(user, report, tmp_path):
     # The guide sets the first network. The sandbox's operator is in the second.
     with (user.repository / "deploy/Pulumi.dev.yaml").open("a") as settings:
         settings.write("  notes:operatorNetworks: ['', 203.0.113.0/24]\n")
+    user.commit()
     # The guide asks for this step if a secret's file is not in git.
     creation = "azure-swarm pulumi stack init dev --cloud azure\n"
     secret = "azure-swarm pulumi config set --secret --path secrets.db_password of-dev --cloud azure\n"
