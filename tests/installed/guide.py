@@ -26,17 +26,18 @@ case "$*" in
     'rest '*) echo '{{"value": []}}' ;;
     *) echo "az: '$*' is misspelled or not recognized by the system." >&2; exit 2 ;;
 esac"""
+# This is a separate program because the script's trace must not mention the checkout.
+_WITH_EMULATOR = (
+    f"PYTHONPATH={checkout.ROOT} exec {sys.executable} -m tests.doubles.subscription "
+    'env -u PYTHONPATH "$@"'
+)
 
 
 def read_commands():
     """Return the guide's blocks of commands as one script."""
     script = "".join(map(manual.read_code, manual.read_sections("docs/azure.md")))
     # No Pulumi is running that would serve the emulator to `doctor`.
-    serve = (
-        f"PYTHONPATH={checkout.ROOT} {sys.executable} -m tests.doubles.subscription "
-        "env -u PYTHONPATH"
-    )
-    return script.replace("azure-swarm doctor", f"{serve} azure-swarm doctor")
+    return script.replace("azure-swarm doctor", "with-emulator azure-swarm doctor")
 
 
 def follow(user, section, typed=""):
@@ -72,7 +73,12 @@ def make_operator(user, folder, **variables):
         "deploy/.venv/lib/*/site-packages/azure_swarm/sandbox/bin/pulumi-resource-azure-native"
     )
     azure_cli.install(folder)
-    programs = {"az": _AZ, "curl": "echo 20.1.2.3", plugin.name: f'exec {plugin} "$@"'}
+    programs = {
+        "az": _AZ,
+        "curl": "echo 20.1.2.3",
+        "with-emulator": _WITH_EMULATOR,
+        plugin.name: f'exec {plugin} "$@"',
+    }
     for name, body in programs.items():
         (folder / name).write_text(f"#!/bin/sh\n{body}\n")
         (folder / name).chmod(0o755)
