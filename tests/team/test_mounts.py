@@ -178,7 +178,7 @@ def test_replicas_share_the_data_disk_as_advised(fast_lab):
 
     story.up(db=service("data:/data", deploy={"replicas": 2, **_TIED}))
 
-    assert "by the constraint 'node.labels.storage == true'" in story.first
+    assert "adding the constraint 'node.labels.storage == true'" in story.first
     assert rows
     assert story.volumes.read_disk("notes_data")[: len(rows)] == rows
 
