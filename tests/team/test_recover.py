@@ -189,8 +189,9 @@ def test_a_host_deleted_together_with_the_jump_host_is_recreated(team):
     update = team.follow(result, "up")
 
     # A real swarm may still be unreachable when `up` looks for drift.
-    assert re.search(r"SwarmNode manager-0-\w+ create", update.text)
-    assert "Service" not in update.text.partition("Updating")[0]
+    assert re.search(r"Create +swarm:index:SwarmNode manager-0-", update.text)
+    assert "Service" not in update.text
+    assert "notes_db" not in update.text
     team.require_database_on("manager-0")
 
 
