@@ -56,6 +56,15 @@ def compare_tasks(
             yield f"swarm:index:Service {service}", "gets other tasks"
 
 
+def compare_outputs(
+    before: Mapping[str, Any], after: Mapping[str, Any]
+) -> Iterator[Loss]:
+    """Yield the stack outputs that an update has changed or removed."""
+    for path, change in values.changed_paths(before, after).items():
+        if change.kind is not values.ChangeKind.ADD:
+            yield f"output {path}", "is changed or removed"
+
+
 def _describe(
     resource: Resource, steps: Mapping[str, Step], successor: Resource | None
 ) -> str:

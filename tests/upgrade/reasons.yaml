@@ -16,3 +16,6 @@
 - environment: "*/private"
   resource: docker:index/* monitoring_*
   reason: The images of the monitoring are built again, with the new alerts.
+- environment: "*/private"
+  resource: output stacks.monitoring.*
+  reason: These outputs are the digests of the rebuilt monitoring images.

@@ -5,7 +5,6 @@ To test one environment: `.venv/bin/python -m pytest tests/upgrade -k prod`.
 
 import pytest
 
-from azure_swarm import values
 from tests.upgrade import losses, project, releases
 
 
@@ -88,12 +87,9 @@ def test_an_update_restarts_nothing_and_leaves_nothing_to_do(
         environment,
         losses.list_losses(deployed.preview("--refresh").steps, recorded.resources),
     )
-    outputs = values.changed_paths(recorded.outputs, deployed.save().outputs)
-    assert [
-        path
-        for path, change in outputs.items()
-        if change.kind is not values.ChangeKind.ADD
-    ] == []
+    refuse(
+        environment, losses.compare_outputs(recorded.outputs, deployed.save().outputs)
+    )
 
 
 @pytest.mark.parametrize("environment", CREATED)
