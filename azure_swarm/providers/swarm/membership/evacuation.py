@@ -370,16 +370,16 @@ async def await_end(
     The timeout is `seconds`, extended if the tasks' stop grace period requires it.
     """
 
-    async def list_running() -> list[Any]:
-        running = await _list_started(client, node_id)
+    async def list_remaining() -> list[Any]:
+        tasks = await _list_started(client, node_id)
         if services is None:
-            return running
-        return [task for task in running if task["ServiceID"] in services]
+            return tasks
+        return [task for task in tasks if task["ServiceID"] in services]
 
-    grace = rollout_status.find_grace_seconds(await list_running()) + _MARGIN_SECONDS
+    grace = rollout_status.find_grace_seconds(await list_remaining()) + _MARGIN_SECONDS
     waiter = waiting.Waiter(f"{what} to end", max(seconds, grace))
-    while left := await list_running():
-        await waiter.pause(f"{len(left)} running tasks")
+    while remaining := await list_remaining():
+        await waiter.pause(f"{len(remaining)} starting or running tasks")
 
 
 async def _list_started(client: SwarmClient, node_id: str) -> list[ApiObject]:
