@@ -17,8 +17,13 @@ _RUN = re.compile(r"^- Commit (.*) ran on (.*)\.\n", re.MULTILINE)
 
 def describe_commit() -> str:
     """Return the commit under test, and say so if its code has uncommitted changes."""
-    commit = _git("rev-parse", "--short=8", "HEAD")
+    commit = get_commit(checkout.ROOT)
     return f"{commit} with local changes" if has_local_changes() else commit
+
+
+def get_commit(folder: pathlib.Path) -> str:
+    """Return the short hash of the commit that is checked out in a folder."""
+    return _git("-C", str(folder), "rev-parse", "--short=8", "HEAD")
 
 
 def has_local_changes() -> bool:

@@ -134,8 +134,8 @@ def _run(suite: suites.Suite, cases: list[str], pool: list[clones.Clone]) -> Non
     with concurrent.futures.ThreadPoolExecutor(len(pool)) as executor:
         for batch, commit, passed in executor.map(run_in_idle_clone, batches):
             if not passed:
-                own_cases = [case for case in cases if _get_file(case) in batch]
-                _record_crash(suite, own_cases, commit)
+                own = {case: before[case] for case in cases if _get_file(case) in batch}
+                _record_crash(suite, own, commit)
 
 
 def _get_file(case: str) -> str:
@@ -154,10 +154,13 @@ def _run_batch(suite: suites.Suite, files: list[str], clone: clones.Clone) -> bo
     return passed
 
 
-def _record_crash(suite: suites.Suite, cases: list[str], commit: str) -> None:
+def _record_crash(
+    suite: suites.Suite, before: dict[str, results.Result], commit: str
+) -> None:
     """Fail the case at which pytest stopped, unless pytest has recorded a failure itself."""
+    cases = list(before)
     latest = _get_results(suite, cases)
-    if all(result.outcome != "failed" for result in latest.values()):
+    if all(latest[case].failures == before[case].failures for case in cases):
         case = next((case for case in cases if not latest[case].is_finished), cases[-1])
         results.record(checkout.ROOT, (suite.name, case), "failed", commit, seconds=0)
 

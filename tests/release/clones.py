@@ -25,8 +25,7 @@ class Clone:
         git = ["git", "-C", str(self.folder)]
         subprocess.run([*git, "fetch", "-q", "origin", "HEAD"], check=True)
         subprocess.run([*git, "checkout", "-qf", "--detach", "FETCH_HEAD"], check=True)
-        command = [*git, "rev-parse", "--short=8", "HEAD"]
-        return subprocess.check_output(command, text=True).strip()
+        return measurement.get_commit(self.folder)
 
     def list_cases(self, suite: suites.Suite, paths: Sequence[str]) -> list[str]:
         """Return the node IDs of the suite's cases under these paths."""

@@ -141,6 +141,23 @@ def test_a_case_whose_process_crashes_has_not_passed(repository, crash):
     assert "3 passed on" in run.stdout
 
 
+def test_a_case_that_another_runner_has_passed_meanwhile_is_not_a_crash(repository):
+    key = ("small", "tests/test_cases.py::test_second")
+    other_runner = (
+        "from tests import measurement; from tests.release import results;"
+        f"results.record(measurement.RESULTS_ROOT, {key}, 'passed', 'fix', 0)"
+    )
+
+    repository.run(second="assert False", change=other_runner)
+
+    failures = {
+        case: result.failures
+        for case, result in results.read(repository.root).items()
+        if result.failures
+    }
+    assert failures == {key: 1}
+
+
 def test_a_failed_cleanup_is_repeated_even_if_the_last_case_does_not_need_it(
     repository,
 ):
