@@ -75,6 +75,7 @@ class Scenarios:
         )
         shutil.copy(pathlib.Path(__file__).parent / "mesh.yaml", self.env.folder / MESH)
         self.env.clear("drainedHosts")
+        self.env.clear("managerSize")
 
     def configure(self, **settings: object) -> None:
         """Change settings and remember them."""

@@ -86,7 +86,7 @@ def test_the_replacement_of_the_only_manager_is_killed_and_taken_back(
     scenarios.settle()
     env = scenarios.env
     swarm_id = env.swarm_id()
-    env.configure(unattendedUpgrades="true")
+    env.configure(managerSize="Standard_D4s_v5")
 
     with (
         Quorum(env) as quorum,
@@ -96,7 +96,7 @@ def test_the_replacement_of_the_only_manager_is_killed_and_taken_back(
     ):
         with env.running_up():
             waiting.wait_for(is_time, 240, f"the new manager is {moment}")
-        env.clear("unattendedUpgrades")
+        env.clear("managerSize")
         env.make("up")
 
     assert_lossless(tally)
