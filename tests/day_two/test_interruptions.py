@@ -16,9 +16,9 @@ from tests.e2e import mishaps
 COMPOSE = "examples/shop/compose.yaml"
 PAGE = "examples/shop/web/site/index.html"
 PROGRAM = "stacks/platform.py"
-DECLARED = "make_arguments(settings))"
+DECLARED = 'cluster.Cluster("", args)'
 MOVED = (
-    "make_arguments(settings), "
+    'cluster.Cluster("", args, '
     'pulumi.ResourceOptions(parent=pulumi.ComponentResource("my:Platform", "mine")))'
 )
 VPN_SECONDS = 75
