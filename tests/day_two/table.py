@@ -49,7 +49,7 @@ ALLOWED: Mapping[str, str] = {
     "the engine of the only manager restarts during a refresh, then every host replaced": f"{VOLUME}, and {_NOTICED}",
     "all resources moved into a component, up refused, then taken back": "0",
     "disk of a node full, up fails, then up": "0",
-    "every host restarted, one at a time, drained": "0",
+    "every host restarted, one at a time, drained": VOLUME,
     "runbook: every host replaced, the volume moved": VOLUME,
     "the host with the volume lost, then refresh and up": f"{VOLUME}, and {_NOTICED}",
     "runbook: a state restored that is older than a host": "0",

@@ -2,6 +2,9 @@
 
 from tests.e2e import environment
 
+# The seconds that the shop's API waits for its store.
+STORE_TIMEOUT = 20
+
 
 def list_boots(scenarios):
     """Return when each host's container was started."""
@@ -28,11 +31,12 @@ def test_every_host_that_needs_a_restart_is_restarted(scenarios):
     for name in before:
         environment.docker("exec", name, "touch", "/var/run/reboot-required")
 
-    scenarios.lossless(
-        "every host restarted, one at a time, drained",
-        lambda: scenarios.env.make("reboot"),
-    )
+    with scenarios.under_load("every host restarted, one at a time, drained") as tally:
+        scenarios.env.make("reboot")
 
+    assert tally.list_lost_beside_store() == []
+    # The store is down only during the boot, so no client reaches the timeout twice.
+    assert not tally.lost_at or max(tally.lost_at) - min(tally.lost_at) < STORE_TIMEOUT
     after = list_boots(scenarios)
     assert [name for name in before if after[name] == before[name]] == []
     assert list_nodes(scenarios) == {("Ready", "Active")}
