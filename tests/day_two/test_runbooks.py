@@ -225,9 +225,8 @@ def test_ci_finds_no_difference_after_a_killed_up(scenarios):
     def run_workflow():
         env.shell("pulumi cancel -s prod")
         env.shell("make preview up refresh")
-        env.shell("pulumi refresh --preview-only --expect-no-changes -s prod")
         env.shell("pulumi preview --expect-no-changes -s prod")
-        env.shell("make doctor JSON=1")
+        env.shell("make doctor drift JSON=1")
 
     scenarios.settle(workers=3)
     env = scenarios.env

@@ -123,6 +123,9 @@ def test_a_new_runner_reports_only_manual_changes_and_the_advice_reverts_them(la
     ada.commit()
     runner = ada.clone("runner")
     assert not (runner.folder / ".env").exists()
+    # CI systems often set these for every step.
+    for name in ("SKIP_CONFIRMATIONS", "OPTION_YES", "OPTION_SKIP_PREVIEW"):
+        runner.variables[f"PULUMI_{name}"] = "true"
     before = read_everything(lab, "prod")
 
     assert runner.must(f"drift {PROD}").stdout.startswith("No drift in ")

@@ -29,6 +29,12 @@ _VERBS = {
 }
 # With this, `--json` prints the events of a preview, as it does for an update.
 _STREAMING = {"PULUMI_ENABLE_STREAMING_JSON_PREVIEW": "true"}
+# CI systems often turn these on, and Pulumi refuses each together with `--preview-only`.
+_WITHOUT_APPROVAL = {
+    "PULUMI_SKIP_CONFIRMATIONS": "false",
+    "PULUMI_OPTION_YES": "false",
+    "PULUMI_OPTION_SKIP_PREVIEW": "false",
+}
 # Pulumi writes colors as <{%reset%}>.
 _COLOR = re.compile(r"<\{%.*?%\}>")
 
@@ -206,7 +212,7 @@ class Cli:
         targets = [f"--target={urn}" for urn in urns]
         arguments = ("refresh", "--preview-only", "--json", *targets)
         # Without streaming, Pulumi prints a summary that omits unhealthy resources.
-        done = self._capture(arguments, "", variables=_STREAMING)
+        done = self._capture(arguments, "", variables=_STREAMING | _WITHOUT_APPROVAL)
         lines = done.stdout.split("\n")
         received = [json.loads(line) for line in lines if line.startswith("{")]
         messages = [event.get("diagnosticEvent", {}) for event in received]
