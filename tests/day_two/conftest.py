@@ -8,6 +8,14 @@ from tests import engines
 from tests.day_two import table
 from tests.day_two.scenarios import create
 
+_WITH_OWN_ENVIRONMENT = ("test_runbooks.py", "test_sites.py")
+
+
+def pytest_collection_modifyitems(items):
+    """Run files with their own environment before the shared one exists and slows them."""
+    paths = [pathlib.Path(__file__).with_name(name) for name in _WITH_OWN_ENVIRONMENT]
+    items.sort(key=lambda item: item.path not in paths)
+
 
 @pytest.fixture(scope="session")
 def session(tmp_path_factory):
