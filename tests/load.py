@@ -33,6 +33,11 @@ class Tally:
     nodes: set[str] = dataclasses.field(default_factory=set)
     slowest: float = 0.0
 
+    @property
+    def outage_seconds(self) -> float:
+        """Return the time between sending the first and the last failed request."""
+        return max(self.lost_at, default=0) - min(self.lost_at, default=0)
+
     def list_lost_beside_store(self) -> list[str]:
         """List the failures, without those in which the API waited for its store."""
         return [

@@ -40,9 +40,7 @@ def _check_swarm(scenarios, swarm_id):
     assert sorted(service["Name"] for service in env.swarm("service", "ls")) == SERVICES
     assert len(env.tasks("shop_web")) == len(env.tasks("shop_api")) == 2
     assert len(env.tasks("shop_edge")) == len(hosts)
-    machines = {
-        name for name in env.containers() if "-manager-" in name or "-worker-" in name
-    }
+    machines = set(env.list_node_containers())
     assert machines == {f"{env.prefix}-{name}" for name, _ in hosts}
     assert len(env.containers()) == len(hosts) + OTHER_CONTAINERS
 

@@ -8,13 +8,9 @@ STORE_TIMEOUT = 20
 
 def list_boots(scenarios):
     """Return when each host's container was started."""
-    env = scenarios.env
-    hosts = [
-        name for name in env.containers() if "-manager-" in name or "-worker-" in name
-    ]
     return {
         name: environment.docker("inspect", "--format", "{{.State.StartedAt}}", name)
-        for name in hosts
+        for name in scenarios.env.list_node_containers()
     }
 
 
@@ -36,7 +32,7 @@ def test_every_host_that_needs_a_restart_is_restarted(scenarios):
 
     assert tally.list_lost_beside_store() == []
     # The store is down only during the boot, so no client reaches the timeout twice.
-    assert not tally.lost_at or max(tally.lost_at) - min(tally.lost_at) < STORE_TIMEOUT
+    assert tally.outage_seconds < STORE_TIMEOUT
     after = list_boots(scenarios)
     assert [name for name in before if after[name] == before[name]] == []
     assert list_nodes(scenarios) == {("Ready", "Active")}

@@ -51,11 +51,7 @@ def test_every_host_is_replaced_and_the_volume_moves(scenarios, version):
 
     assert list_others(tally) == []
     assert env.count_orders() == orders
-    assert [
-        host
-        for host in env.containers()
-        if host in before and ("-worker-" in host or "-manager-" in host)
-    ] == []
+    assert before.isdisjoint(env.list_node_containers())
     assert scenarios.list_nodes() == scenarios.list_hosts()
     assert env.changes() == {}
 
@@ -207,7 +203,7 @@ def test_a_generated_secret_is_replaced(scenarios):
         runbooks.run(env, command, notes_db_password="shop_store_password")
 
     assert list_others(tally) == []
-    assert not tally.lost_at or max(tally.lost_at) - min(tally.lost_at) <= 30
+    assert tally.outage_seconds <= 30
     assert env.count_orders() == orders
 
 

@@ -182,6 +182,14 @@ class Environment:
         """List the containers of this sandbox, including dead ones."""
         return self._list("ps", "--all", "--format", "{{.Names}}")
 
+    def list_node_containers(self) -> list[str]:
+        """List the containers of the managers and workers."""
+        return sorted(
+            name
+            for name in self.containers()
+            if "-manager-" in name or "-worker-" in name
+        )
+
     def _list(self, *arguments: str) -> list[str]:
         return docker(
             *arguments, "--filter", f"label={home.LABEL}={self.prefix}"
@@ -235,11 +243,7 @@ class Environment:
 
         Engines notice when they restart.
         """
-        nodes = sorted(
-            name
-            for name in self.containers()
-            if "-manager-" in name or "-worker-" in name
-        )
+        nodes = self.list_node_containers()
         certificates.expire(nodes, functools.partial(docker, "exec"))
 
     def tasks(self, service: str) -> list[dict[str, Any]]:
