@@ -59,7 +59,10 @@ def lossless(env, scenario, after=0):
 
 
 def wait_for_new_certificates(env, serials=None):
-    """Wait until both sites have other certificates than these, or than now."""
+    """Wait until every proxy has replaced these certificates, or its current ones.
+
+    Each proxy polls at its own time, so one response of the load balancer is not enough.
+    """
     address = env.address
     before = serials or read_serials(env, address)
     waiting.wait_for(
@@ -67,10 +70,25 @@ def wait_for_new_certificates(env, serials=None):
         LIFETIME,
         "both sites have new certificates",
     )
+    hosts = env.list_node_containers()
+    waiting.wait_for(
+        lambda: len({read_certificates(host) for host in hosts}) == 1,
+        30,
+        "all proxies have the same certificates",
+    )
 
 
 def read_serials(env, address):
     return {with_sites.read_serial(env, address, name) for name in (SHOP, CHAT)}
+
+
+def read_certificates(host):
+    """Return the certificates that the proxy on a host presents for both sites."""
+    script = "openssl s_client -connect 127.0.0.1:443 -servername $0 | openssl x509"
+    return tuple(
+        environment.docker("exec", host, "sh", "-c", script, name)
+        for name in (SHOP, CHAT)
+    )
 
 
 def list_proxies(env):
@@ -152,9 +170,8 @@ def test_the_volume_is_lost_while_the_authority_is_away(env):
 
 
 def test_every_host_is_restarted(env):
-    for name in env.containers():
-        if "-manager-" in name or "-worker-" in name:
-            environment.docker("exec", name, "touch", "/var/run/reboot-required")
+    for name in env.list_node_containers():
+        environment.docker("exec", name, "touch", "/var/run/reboot-required")
 
     with lossless(env, "every host restarted, also that of the certificates"):
         env.make("reboot")
