@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import re
 
 import pytest
 
@@ -377,6 +378,23 @@ def test_a_database_and_a_job_go_back_only_by_name(fast_lab, source):
     assert "add --service notes_db" in result.text
     ada.must("rollback --yes --service notes_db,migrate")
     assert fast_lab.running() == first
+
+
+@pytest.mark.parametrize("command", ["up", "releases"])
+def test_the_advised_rollback_undoes_a_failed_database_release(fast_lab, command):
+    database = notes.DATABASE | {"build": "db", "image": "notes/own"}
+    services = {"web": WEB, "db": database}
+    ada = fast_lab.start(services, notes.make_context("db"), volumes=notes.VOLUMES)
+    ada.release("v1")
+    ada.code("broken", "db")
+    outputs = {"up": ada.run("up --yes").text, "releases": ada.must("releases").text}
+    advice = " ".join(outputs[command].split()).partition("last good release")[2]
+
+    rollback = re.search("'azure-swarm (rollback.*?)'", advice)[1]
+    ada.must(f"{rollback} --yes", cloud=None)
+
+    assert "check that the older image of notes_db can read" in advice
+    assert fast_lab.running() == {"web": "v1", "db": "v1"}
 
 
 def test_a_scheduled_job_goes_back_and_live_replicas_stay(fast_lab):

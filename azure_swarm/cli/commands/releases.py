@@ -56,10 +56,9 @@ def run(stack: Stack, as_json: bool) -> int:
             f"The last promotion was release {promoted.release} of stack {promoted.stack}{result}."
         )
     if listed and deviating:
-        print(
-            f"These services differ from their release: {', '.join(deviating)}. After a failed "
-            f"update, '{stack.hints.make('rollback')}' returns to the last good release."
-        )
+        print(f"These services differ from their release: {', '.join(deviating)}.")
+        goal = "return to the last good release after a failed update"
+        print(planner.suggest_rollback(goal, deviating))
     return 0
 
 

@@ -124,4 +124,4 @@ def _show_serving(stack: Stack) -> None:
         deviating = list(filter(planner.can_roll_back, deviating))
         goal = "roll back the other changes now"
     if planner.record.services.keys() & set(deviating):
-        terminal.log(f"To {goal}, run '{stack.hints.make('rollback')}'.")
+        terminal.log(planner.suggest_rollback(goal, deviating))

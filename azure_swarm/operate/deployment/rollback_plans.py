@@ -75,6 +75,24 @@ class Planner:
         target = self.record.services.get(name)
         return target is not None and self._is_due(name, target)
 
+    def suggest_rollback(self, goal: str, names: Collection[str]) -> str:
+        """Return advice on how to roll back these services, including any databases."""
+        hints = self._stack.hints
+        targets = self.record.services
+        exempt = [
+            name
+            for name in sorted(targets.keys() & self.running.keys() & set(names))
+            if self._find_exemption(name, targets[name])
+        ]
+        if not exempt:
+            return f"To {goal}, run '{hints.make('rollback')}'."
+        command = hints.make("rollback", SERVICE=",".join(exempt))
+        return (
+            f"To {goal}, first check that the older image of {', '.join(exempt)} can read "
+            f"the current data. Then run '{command}'. Without {hints.option('SERVICE')}, "
+            "a rollback does not change a database's image."
+        )
+
     def list_remounted(self, targets: Mapping[str, versions.Version]) -> list[str]:
         """List the services whose mounts differ from those of the given versions."""
         return [

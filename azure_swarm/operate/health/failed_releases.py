@@ -70,6 +70,15 @@ def _has_failed(observation: Observation, swarm: Swarm, service: Plain) -> bool:
     return is_looping or result.verdict is not rollout_status.Verdict.DONE
 
 
+def suggest_rollback(observation: Observation, spec: Plain) -> tuple[str, str]:
+    """Return the command that rolls back a service, and a caution to append for a database."""
+    if not databases.is_database(spec):
+        return observation.commands.make("rollback"), ""
+    command = observation.commands.make("rollback", SERVICE=spec["Name"])
+    caution = " It is a database: first check that the older image can read its data."
+    return command, caution
+
+
 def check_releases(observation: Observation) -> list[Finding]:
     """Find failed releases that are still deployed, and quote their last output."""
     if observation.swarm is None:
@@ -78,16 +87,11 @@ def check_releases(observation: Observation) -> list[Finding]:
     for name in list_names(observation):
         tasks = observation.swarm.list_tasks(name)
         what = f"The failed release of service {name} is still deployed."
+        command, caution = suggest_rollback(observation, observation.swarm.specs[name])
         why = (
             f"Every new task uses the failed version{rollout_status.quote_errors(tasks)}. "
-            "Roll back, or deploy a fix."
+            f"Roll back, or deploy a fix.{caution}"
         )
-        command = observation.commands.make("rollback")
-        if databases.is_database(observation.swarm.specs[name]):
-            command = observation.commands.make("rollback", SERVICE=name)
-            why += (
-                " It is a database: first check that the older image can read its data."
-            )
         lines = observation.quote_log(tasks)
         explains = list_effects(name)
         explains += causes.list_service_effects(observation.swarm, name)

@@ -507,8 +507,9 @@ def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]
             )
 
         if _began_with_update(swarm.list_tasks(name), ended):
-            rollback = observation.commands.make("rollback")
-            why += f" If the latest release has caused this, '{rollback}' undoes it."
+            spec = swarm.specs[name]
+            rollback, caution = failed_releases.suggest_rollback(observation, spec)
+            why += f" If the latest release has caused this, '{rollback}' undoes it.{caution}"
 
         lines = observation.quote_log(ended)
         topics = [causes.health(name)]

@@ -485,7 +485,16 @@ def test_what_counts_as_a_restart_loop(tasks, loops):
     assert bool(swarm_checks.check_restart_loops(change_swarm(tasks=tasks))) is loops
 
 
-def test_a_restart_loop_of_a_new_image_suggests_a_rollback():
+@pytest.mark.parametrize(
+    ("is_database", "advice"),
+    [
+        ("false", "'make rollback' undoes it."),
+        ("true", "'make rollback SERVICE=shop_web' undoes it. It is a database"),
+    ],
+)
+def test_a_restart_loop_of_a_new_image_suggests_a_rollback(is_database, advice):
+    spec = samples.make_spec() | {"Labels": {"azure-swarm.database": is_database}}
+    services = [samples.make_service(spec)]
     earlier = samples.make_task(
         ID="earlier",
         Status={"State": "shutdown"},
@@ -493,10 +502,10 @@ def test_a_restart_loop_of_a_new_image_suggests_a_rollback():
     )
 
     findings = swarm_checks.check_restart_loops(
-        change_swarm(tasks=[earlier, *make_failures(3)])
+        change_swarm(services=services, tasks=[earlier, *make_failures(3)])
     )
 
-    assert "'make rollback' undoes it" in take_only(findings).why
+    assert advice in take_only(findings).why
 
 
 def end_tasks(*states, condition="any", seconds=10, **service):
