@@ -105,7 +105,7 @@ class StackSpec:
     )
     """Empty until a deployment reads the images."""
     check_command: str = dataclasses.field(default="", compare=False)
-    """The command that lists the notices; empty until a deployment sets it."""
+    """The command that lists the notices, if a deployment has found one that can."""
 
     def list_too_new(self, engine: int) -> list[versions.Need]:
         """List the keys that need a newer engine than `engine`, a major version."""

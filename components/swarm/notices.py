@@ -7,7 +7,7 @@ import pulumi
 
 from azure_swarm import compose, hints
 from azure_swarm.components.swarm import env_values
-from azure_swarm.compose import env_sources
+from azure_swarm.compose import env_sources, secret_texts
 
 
 def report(model: compose.StackSpec, application: pulumi.Resource) -> None:
@@ -33,15 +33,23 @@ def report(model: compose.StackSpec, application: pulumi.Resource) -> None:
 
 
 def make_check_command(project: compose.Project) -> str:
-    """Return the `compose check` command that reads an application as this deployment does."""
+    """Return the `compose check` command that reads an application as this deployment does.
+
+    Return an empty string if the application uses secrets of a sandbox. The command reads
+    only the stack's file, and a sandbox stores its secrets elsewhere.
+    """
     commands = env_values.make_hints()
+    given = project.given
+    has_secret_variable = any(map(secret_texts.is_secret, given.environment.values()))
+    has_secrets = has_secret_variable or given.secrets or given.stored.contents
+    if has_secrets and commands.cloud == "sandbox":
+        return ""
+
     files = dict.fromkeys(document.file for document in project.named_files)
     words = [*map(env_sources.show, files), "--as-deployed", "--stack", project.stack]
 
-    given = project.given
     settings = pathlib.Path(f"Pulumi.{commands.stack}.yaml")
-    has_values = given.environment or given.secrets or given.stored.contents
-    if has_values and settings.is_file():
+    if (given.environment or has_secrets) and settings.is_file():
         words += ["--variables", env_sources.show(settings)]
     if given.allow_outside:
         words.append("--allow-outside")

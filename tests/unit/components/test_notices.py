@@ -6,9 +6,10 @@ import shlex
 
 import pytest
 
-from azure_swarm import testing
-from azure_swarm.components.swarm import compose_stack
+from azure_swarm import compose, testing
+from azure_swarm.components.swarm import compose_stack, notices
 from azure_swarm.compose import __main__ as command_line
+from azure_swarm.compose import env_sources, secret_texts
 from tests.unit.components import samples
 
 
@@ -71,6 +72,26 @@ def test_the_command_lists_the_notes_with_the_stacks_variables(
     assert line.startswith(
         "note: deploy/prod.yaml:1: services.web.expose has no effect"
     )
+
+
+@pytest.mark.parametrize(
+    ("values", "is_suggested"),
+    [
+        ({"environment": {"OWNER": "ada"}}, True),
+        ({"environment": {"OWNER": secret_texts.make_placeholder("OWNER")}}, False),
+        ({"secrets": {"key": "a-password"}}, False),
+        ({"stored": env_sources.StoredFiles({".env": env_sources.encode(b"")})}, False),
+    ],
+    ids=["plain variable", "secret variable", "secret", "env file"],
+)
+def test_the_command_is_not_suggested_if_it_needs_secrets_of_the_sandbox(
+    tmp_path, values, is_suggested
+):
+    file = tmp_path / "compose.yaml"
+    file.write_text("services: {web: {image: a}}")
+    project = compose.load([file], "shop", **{"environment": {}, **values})
+
+    assert bool(notices.make_check_command(project)) is is_suggested
 
 
 def test_a_note_that_the_command_cannot_list_is_shown_in_full(deploy):
