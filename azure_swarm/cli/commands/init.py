@@ -79,8 +79,8 @@ def _list_costs(report: project.Report) -> Iterator[str]:
         yield f"{stack}: {price}; {sizes}; vCPUs by family: {vcpus}"
     if cost := report.small_prod:
         yield (
-            f"A small prod costs about {cost['month']} {cost['currency']} a month. It has one "
-            "burstable host, so the site is down whenever that host is. It can grow later."
+            f"A small prod costs about {cost['month']} {cost['currency']} a month. It has the "
+            "burstable hosts of dev, so a host's outage causes downtime. It can grow later."
         )
         yield (
             "To choose it, delete the generated Pulumi.prod.yaml and test_stacks.py, and run "
