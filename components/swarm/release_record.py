@@ -145,8 +145,8 @@ def _warn_of_downgrade(deployed: str) -> None:
     if _parse_version(installed) < _parse_version(deployed):
         pulumi.warn(
             f"This stack was last deployed with azure-swarm {deployed}, but you are running "
-            f"{installed}. Unless you intend a downgrade, install {deployed} first. If a "
-            "colleague has upgraded the project, pull their change of requirements.txt."
+            f"{installed}. If a colleague has upgraded the project, pull their change of "
+            f"requirements.txt. Otherwise, pin {deployed} there, unless you intend a downgrade."
         )
 
 
