@@ -98,6 +98,12 @@ class KeyedHosts:
         (folder / "config").write_text(config)
         self.provision(name)
         words = [sshd, "-D", "-f", folder / "config", "-E", folder / "log"]
+        # Tests try many keys that must fail. After four failures, OpenSSH 9.8 and later
+        # would drop all connections from this IP address. Older servers reject the option.
+        no_penalties = "-oPerSourcePenalties=no"
+        check = subprocess.run([*words, no_penalties, "-t"], capture_output=True)
+        if check.returncode == 0:
+            words.append(no_penalties)
         return subprocess.Popen(words)
 
     def provision(self, name):
