@@ -186,7 +186,11 @@ class Poller:
 
 
 class Quorum(Poller):
-    """Checks all the time whether a majority of the managers is reachable."""
+    """Checks all the time whether a majority of the managers is reachable.
+
+    Docker lists a manager as unreachable for some milliseconds while it is promoted or
+    demoted. A missing majority therefore counts unless the very next poll finds it.
+    """
 
     def __init__(self, env: environment.Environment) -> None:
         super().__init__()
@@ -195,15 +199,22 @@ class Quorum(Poller):
         self._env = env
 
     def poll(self) -> None:
-        with contextlib.suppress(environment.CommandFailed):
-            managers = [
-                node["ManagerStatus"]
-                for node in self._env.swarm("node", "ls")
-                if node["ManagerStatus"]
-            ]
-            self.polls += 1
-            if (
-                sum(status in ("Leader", "Reachable") for status in managers)
-                <= len(managers) // 2
-            ):
-                self.lost.append(str(managers))
+        managers = self._list_managers()
+        if not managers:
+            return
+        self.polls += 1
+        if not _has_majority(managers) and not _has_majority(self._list_managers()):
+            self.lost.append(str(managers))
+
+    def _list_managers(self) -> list[str]:
+        """List the status of each manager, or nothing if no manager responds."""
+        try:
+            nodes = self._env.swarm("node", "ls")
+        except environment.CommandFailed:
+            return []
+        return [node["ManagerStatus"] for node in nodes if node["ManagerStatus"]]
+
+
+def _has_majority(statuses: list[str]) -> bool:
+    reachable = sum(status in ("Leader", "Reachable") for status in statuses)
+    return reachable > len(statuses) // 2
