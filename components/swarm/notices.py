@@ -6,8 +6,8 @@ import shlex
 import pulumi
 
 from azure_swarm import compose, hints
-from azure_swarm.components.swarm import env_values
-from azure_swarm.compose import env_sources, secret_texts
+from azure_swarm.components.swarm import env_values, secret_values
+from azure_swarm.compose import env_sources
 
 
 def report(model: compose.StackSpec, application: pulumi.Resource) -> None:
@@ -40,8 +40,9 @@ def make_check_command(project: compose.Project) -> str:
     """
     commands = env_values.make_hints()
     given = project.given
-    has_secret_variable = any(map(secret_texts.is_secret, given.environment.values()))
-    has_secrets = has_secret_variable or given.secrets or given.stored.contents
+    # Reading the values of the variables would mark all of them as used.
+    secret_variables = secret_values.make_environment(given.environment).outputs
+    has_secrets = secret_variables or given.secrets or given.stored.contents
     if has_secrets and commands.cloud == "sandbox":
         return ""
 

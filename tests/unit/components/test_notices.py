@@ -7,9 +7,10 @@ import shlex
 import pytest
 
 from azure_swarm import compose, testing
+from azure_swarm.components import inputs
 from azure_swarm.components.swarm import compose_stack, notices
 from azure_swarm.compose import __main__ as command_line
-from azure_swarm.compose import env_sources, secret_texts
+from azure_swarm.compose import env_sources
 from tests.unit.components import samples
 
 
@@ -78,7 +79,7 @@ def test_the_command_lists_the_notes_with_the_stacks_variables(
     ("values", "is_suggested"),
     [
         ({"environment": {"OWNER": "ada"}}, True),
-        ({"environment": {"OWNER": secret_texts.make_placeholder("OWNER")}}, False),
+        ({"environment": {"OWNER": inputs.Hidden("ada")}}, False),
         ({"secrets": {"key": "a-password"}}, False),
         ({"stored": env_sources.StoredFiles({".env": env_sources.encode(b"")})}, False),
     ],
