@@ -226,16 +226,24 @@ def balance_host(engine: Engine, applied: dict[str, str]) -> None:
 
 
 def _apply(applied: dict[str, str], namespace: str, script: str) -> None:
-    """Run a script in a namespace, unless it ran there last. No name means the host."""
+    """Run a script in a namespace, unless it ran there last. No name means the host.
+
+    A failure must not delay the other namespaces, and the next round tries again. After
+    a network's last task, Docker leaves a file without a namespace for up to a minute.
+    """
     file = NAMESPACES / namespace
     if not file.exists():
         return
-    # A namespace that was created again has another inode.
-    state = f"{file.stat().st_ino}\n{script}"
+    command = ["sh", "-eu"]
+    state = script
+    if namespace:
+        command = ["nsenter", f"--net={file}", *command]
+        # A namespace that was created again can have the same inode number.
+        status = file.stat()
+        state += f"{status.st_ino} {status.st_ctime_ns}"
     if applied.get(namespace) != state:
-        prefix = ["nsenter", f"--net={file}"] if namespace else []
-        subprocess.run([*prefix, "sh", "-eu"], input=script, text=True, check=True)
-        applied[namespace] = state
+        done = subprocess.run(command, input=script, text=True, check=False)
+        applied[namespace] = state if done.returncode == 0 else ""
 
 
 def main() -> None:
@@ -251,12 +259,7 @@ def main() -> None:
             publish(engine)
             balance_host(engine, applied)
             engine.close()
-        except (
-            OSError,
-            http.client.HTTPException,
-            subprocess.CalledProcessError,
-            ValueError,
-        ) as error:
+        except (OSError, http.client.HTTPException, ValueError) as error:
             print(error, flush=True)
         time.sleep(SECONDS)
 
