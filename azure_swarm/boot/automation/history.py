@@ -13,9 +13,10 @@ from azure_swarm.engine_api import automation
 _KEPT_RUNS = 10
 
 # The certificate is for another name, but only root can serve that socket.
+# After a promotion or a renewal of its certificate, a manager does not negotiate HTTP/2.
 _REMOVE_TASK = """
     curl --silent --show-error --max-time 10 --output /dev/null --dump-header -
-    --unix-socket /run/docker/swarm/control.sock --insecure --http2
+    --unix-socket /run/docker/swarm/control.sock --insecure --http2-prior-knowledge
     --header Content-Type:application/grpc --data-binary @-
     https://localhost/docker.swarmkit.v1.Control/RemoveTask
 """

@@ -141,9 +141,13 @@ def remove_as_the_leader(engine, task_id):
 def test_the_leader_can_remove_a_run_with_its_container(shop):
     shop.up("echo cleaned")
     shop.restart("cleanup")
-    (task,) = shop.engine.get("/tasks")
+    shop.restart("cleanup")
+    first, second = shop.engine.get("/tasks")
 
-    remove_as_the_leader(shop.engine, task["ID"])
+    remove_as_the_leader(shop.engine, first["ID"])
+    # A manager also gets a new certificate when it is promoted.
+    shop.engine.docker("swarm", "ca", "--rotate", "--quiet")
+    remove_as_the_leader(shop.engine, second["ID"])
 
     assert shop.engine.get("/tasks") == []
     waiting.wait_for(lambda: not shop.engine.docker("ps", "-aq"), 60, "no container")
