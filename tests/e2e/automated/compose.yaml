@@ -29,7 +29,8 @@ services:
     # Without it, a new task gets requests before it listens.
     healthcheck:
       test: [CMD, bash, -c, ": </dev/tcp/127.0.0.1/8080"]
-      interval: 60s
+      # Each check costs as much CPU time as seven requests, and counts for autoscaling.
+      interval: 1h
       start_period: 60s
       start_interval: 500ms
     deploy:
