@@ -91,6 +91,8 @@ systemctl enable --now --quiet {" ".join(UNITS)}"""
 REMOVE = f"""\
 if [ -e {_FOLDER} ]; then
     systemctl disable --now --quiet {" ".join(UNITS)} || true
+    # A request that outlives its unit file would remain as a failed unit.
+    systemctl stop 'swarm-use@*'
     rm -f {METRICS_FILE} {" ".join(_UNIT_FILES)}
     systemctl daemon-reload
     systemctl restart {software.FIREWALL}
