@@ -140,14 +140,22 @@ def remove_as_the_leader(engine, task_id):
 
 def test_the_leader_can_remove_a_run_with_its_container(shop):
     shop.up("echo cleaned")
-    shop.restart("cleanup")
-    shop.restart("cleanup")
-    first, second = shop.engine.get("/tasks")
+    for _ in range(3):
+        shop.restart("cleanup")
+    # Swarm would repeat the latest run if its task were removed.
+    first, second, latest = sorted(
+        shop.engine.get("/tasks"), key=lambda task: task["JobIteration"]["Index"]
+    )
 
     remove_as_the_leader(shop.engine, first["ID"])
     # A manager also gets a new certificate when it is promoted.
     shop.engine.docker("swarm", "ca", "--rotate", "--quiet")
     remove_as_the_leader(shop.engine, second["ID"])
 
-    assert shop.engine.get("/tasks") == []
-    waiting.wait_for(lambda: not shop.engine.docker("ps", "-aq"), 60, "no container")
+    assert [task["ID"] for task in shop.engine.get("/tasks")] == [latest["ID"]]
+    kept = latest["Status"]["ContainerStatus"]["ContainerID"]
+    waiting.wait_for(
+        lambda: shop.engine.docker("ps", "-aq", "--no-trunc").split() == [kept],
+        60,
+        "only the latest run has a container",
+    )
