@@ -7,6 +7,7 @@ import pytest
 
 from azure_swarm.boot import automation
 from azure_swarm.cli.commands import restart
+from azure_swarm.engine_api.automation import get_run
 from azure_swarm.operate.health import inspection, status, swarm_checks
 from azure_swarm.providers import kit
 from tests import waiting
@@ -143,9 +144,7 @@ def test_the_leader_can_remove_a_run_with_its_container(shop):
     for _ in range(3):
         shop.restart("cleanup")
     # Swarm would repeat the latest run if its task were removed.
-    first, second, latest = sorted(
-        shop.engine.get("/tasks"), key=lambda task: task["JobIteration"]["Index"]
-    )
+    first, second, latest = sorted(shop.engine.get("/tasks"), key=get_run)
 
     remove_as_the_leader(shop.engine, first["ID"])
     # A manager also gets a new certificate when it is promoted.
