@@ -4,11 +4,11 @@ import contextlib
 import re
 from collections.abc import Iterator
 
-from azure_swarm.engine_api import ApiObject, Service, automation, mounts, names
+from azure_swarm.engine_api import ApiObject, Service, automation, names
 
 LABEL = "azure-swarm.database"
 """The deploy label that says whether a service is a database: true or false."""
-_IMAGE_LABEL = "com.docker.stack.image"
+IMAGE_LABEL = "com.docker.stack.image"
 # Their TCP ports, and how the names of their images end. Ports that web servers also
 # use, such as 9000, are left out.
 _KINDS = {
@@ -80,19 +80,12 @@ def list_storage_risks(spec: ApiObject) -> Iterator[str]:
             "runs a database without a volume, so it loses its data at every restart. "
             "Mount a named volume at its data directory before you store data in it."
         )
-    has_pgdata = any(entry.startswith("PGDATA=") for entry in service.environment)
-    is_recent = list_usual_volumes(service.image) == [_POSTGRES]
-    if is_recent and not has_pgdata and f"{_POSTGRES}/data" in mounts.index(spec):
-        yield (
-            f"mounts {_POSTGRES}/data, but from version 18, PostgreSQL stores its data "
-            f"elsewhere in {_POSTGRES} and does not start with that mount."
-        )
 
 
 def find_kind(spec: ApiObject, published: int, target: int) -> str | None:
     """Return what probably answers at a TCP port of a service, such as `Redis`."""
     # The label has the image as the file names it, even if a copy of it runs.
-    image = Service(spec).labels.get(_IMAGE_LABEL, "")
+    image = Service(spec).labels.get(IMAGE_LABEL, "")
     _, repository, _ = names.split_reference(image)
     for kind, (ports, images) in _KINDS.items():
         has_image = any(f"/{repository}".endswith(f"/{end}") for end in images)
@@ -116,7 +109,7 @@ def is_database(spec: ApiObject) -> bool:
         for mount in service.mounts
         if mount.get("Source") and not mount.get("ReadOnly")
     ]
-    images = [service.image, str(service.labels.get(_IMAGE_LABEL, ""))]
+    images = [service.image, str(service.labels.get(IMAGE_LABEL, ""))]
     repositories = [names.split_reference(image)[1] for image in images]
     name = service.name.removeprefix(f"{names.get_stack(service.labels)}_")
     signs = [

@@ -78,11 +78,7 @@ def test_official_images_have_their_usual_volumes(image, paths):
         ("example.org/mssql/server:2022", [], ["runs a database without a volume"]),
         ("example.org/mssql/server:2022", ["/var/opt/mssql"], []),
         ("memcached:1", [], []),
-        (
-            "postgres:18",
-            ["/var/lib/postgresql/data"],
-            ["mounts /var/lib/postgresql/data"],
-        ),
+        ("postgres:latest", ["/var/lib/postgresql/data"], []),
         ("postgres:17", ["/var/lib/postgresql/data"], []),
     ],
 )

@@ -10,7 +10,14 @@ import re
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, TypeVar
 
-from azure_swarm.engine_api import ApiObject, Service, comparison, names, platforms
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    comparison,
+    databases,
+    names,
+    platforms,
+)
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.options import ResolveImage
@@ -46,7 +53,7 @@ class Images:
         """Return whether a live ServiceSpec has the desired image tag but an outdated digest."""
         image = Service(inputs["spec"]).image
         old = Service(live).image
-        if not _is_same(image, old) or not _needs_digest(client, image, old):
+        if not is_same(image, old) or not _needs_digest(client, image, old):
             return False
         digest, _ = await self._find_digest(client, inputs, old)
         return bool(digest) and old != f"{image}@{digest}"
@@ -79,7 +86,7 @@ class Images:
             context.warn(
                 f"Service '{name}' will use a different image{reason}: {old} -> {pinned}."
             )
-        elif not digest and not _is_same(image, old):
+        elif not digest and not is_same(image, old):
             context.warn(
                 f"Service '{name}' will use the image {image} without a digest, "
                 "so nodes may pull different versions of the tag. "
@@ -89,6 +96,24 @@ class Images:
         service = Service(spec)
         container = {**service.container, "Image": pinned}
         return service.copy_with("ContainerSpec", container)
+
+    async def predict(
+        self, client: SwarmClient, spec: ApiObject, live: ApiObject | None
+    ) -> Plain:
+        """Return a ServiceSpec with the image that an update will probably run."""
+        service = Service(spec)
+        image = service.image
+        old = Service(live).image
+        # The label has the image as the file names it, even if a copy of it runs.
+        is_deployed = image == Service(live).labels.get(databases.IMAGE_LABEL)
+        digest = ""
+        if _needs_digest(client, image, image if is_deployed else old):
+            digest, _ = await self._find_digest(client, {"spec": spec}, old)
+        if digest:
+            image = f"{image}@{digest}"
+        elif is_deployed:
+            image = old
+        return service.copy_with("ContainerSpec", {**service.container, "Image": image})
 
     async def learn_platforms(
         self,
@@ -128,7 +153,7 @@ class Images:
     def list_platforms(self, spec: Plain, live: Plain | None) -> Sequence[ApiObject]:
         """List the platforms of a pinned ServiceSpec's image, as far as they are known."""
         image = Service(spec).image
-        if live and _is_same(image, Service(live).image):
+        if live and is_same(image, Service(live).image):
             return Service(live).platforms
         return self._platforms.get(image, [])
 
@@ -222,9 +247,9 @@ def _needs_digest(client: SwarmClient, image: str, old: str) -> bool:
     setting = client.options.resolve_image
     if setting is ResolveImage.NEVER:
         return False
-    return setting is ResolveImage.ALWAYS or not _is_same(image, old)
+    return setting is ResolveImage.ALWAYS or not is_same(image, old)
 
 
-def _is_same(image: str, old: str) -> bool:
+def is_same(image: str, old: str) -> bool:
     """Return whether the live image `old` equals `image`, apart from a pinned digest."""
     return image == old or comparison.is_pinned(image, old)

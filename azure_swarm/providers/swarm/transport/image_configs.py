@@ -1,4 +1,4 @@
-"""Reads the `VOLUME` paths of images from this machine, without downloading their layers."""
+"""Reads the configuration of images from this machine, without downloading their layers."""
 
 import asyncio
 import contextlib
@@ -14,6 +14,7 @@ from azure_swarm.engine_api import names
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import image_registry, tags
 
+_Login = Mapping[str, str] | None
 _SECONDS = 5
 _FAILURES = (
     kit.ResourceError,
@@ -34,33 +35,34 @@ async def list_volumes(arguments: kit.Plain) -> kit.Plain:
     accounts = arguments.get("accounts") or {}
     authorities = arguments.get("authorities") or ()
     found = {}
+    by_server = {names.read_server(key): account for key, account in accounts.items()}
 
-    def read(image: str) -> None:
-        config = _ask_registry(image, accounts, authorities)
-        if config is None:
-            config = _ask_local_engine(image)
+    def add(image: str) -> None:
+        server, _, _ = names.split_reference(image)
+        user, _, password = by_server.get(server, "").partition(":")
+        login = {"username": user, "password": password} if user else None
+        config = read(image, login, authorities)
         if config is not None:
             paths = [posixpath.normpath(path) for path in config.get("Volumes") or ()]
             found[image] = sorted(path for path in paths if path.startswith("/"))
 
     await asyncio.gather(
-        *(asyncio.to_thread(read, name) for name in arguments["images"])
+        *(asyncio.to_thread(add, name) for name in arguments["images"])
     )
     return found
 
 
-def _ask_registry(
-    image: str,
-    accounts: Mapping[str, str],
-    authorities: Sequence[str],
-) -> Any:
+def read(image: str, login: _Login, authorities: Sequence[str] = ()) -> Any:
+    """Return an image's container configuration, or None if it cannot be read."""
+    config = _ask_registry(image, login, authorities)
+    return _ask_local_engine(image) if config is None else config
+
+
+def _ask_registry(image: str, login: _Login, authorities: Sequence[str]) -> Any:
     """Return an image's container configuration from its registry, or None on any failure."""
     if os.environ.get(tags.ONLY_MANAGERS):
         return None
     server, name, reference = names.split_reference(image)
-    by_server = {names.read_server(key): account for key, account in accounts.items()}
-    user, _, password = by_server.get(server, "").partition(":")
-    login = {"username": user, "password": password} if user else None
     with contextlib.suppress(*_FAILURES):
         repository = image_registry.Repository(
             server, name, login, authorities, _SECONDS

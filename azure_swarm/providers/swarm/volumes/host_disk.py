@@ -88,6 +88,11 @@ class HostDisk:
         words = (await self._run("probe", [root, subpath], _COPY_SECONDS)).split()
         return Content(int(words[0]), *words[1:]) if words else None
 
+    async def read_postgres(self, root: str, subpath: str = "") -> dict[str, str]:
+        """Return the content of each `PG_VERSION` file by folder, up to two levels deep."""
+        lines = (await self._run("postgres", [root, subpath])).splitlines()
+        return dict(line.rpartition("/PG_VERSION:")[::2] for line in lines)
+
     async def is_written(self, container: str, volume: str) -> bool:
         """True if a container's anonymous volume has files that are not from its image."""
         return bool(await self._run("written", [container, volume]))

@@ -285,6 +285,12 @@ probe) # FOLDER_OR_VOLUME SUBPATH
     du -sk "$data" | cut -f1
     find_files "$data" -printf '%P %s %T@\0' | LC_ALL=C sort -z | sha256sum | cut -c1-64
     ;;
+postgres) # FOLDER_OR_VOLUME SUBPATH
+    data=$(find_path "$1" "$2")
+    [ -d "$data" ] || exit 0
+    cd "$data"
+    find . -maxdepth 3 -type f -name PG_VERSION -exec grep -Hsx '[0-9][0-9.]*' {} + || true
+    ;;
 # Files from the image keep their modification time, and arrive before the container starts.
 # Docker creates an empty file as the mount point of a config.
 written) # CONTAINER VOLUME

@@ -1,0 +1,92 @@
+"""Refuses a PostgreSQL image that cannot use the files in its service's volumes.
+
+The evidence is the image's configuration and the `PG_VERSION` files on the hosts. If either
+is unreadable, nothing is refused.
+"""
+
+import asyncio
+import contextlib
+import posixpath
+from collections.abc import Collection
+from typing import Any
+
+from azure_swarm.engine_api import ApiObject, Service, disk, homes, mounts, postgres
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.services import images
+from azure_swarm.providers.swarm.transport import image_configs
+from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import copies, data_loss
+from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
+
+
+async def check_plan(client: SwarmClient) -> None:
+    """Check the images that the `Swarm` resource was told about, before any service changes."""
+    for name, spec in client.planned_mounts.items():
+        if Service(spec).image:
+            services = await client.request("GET", "/services") or []
+            live = next((one for one in services if Service(one).name == name), None)
+            await check(client, name, await images.Images().predict(client, spec, live))
+
+
+async def check(
+    client: SwarmClient, name: str, spec: ApiObject, login: Any = None
+) -> None:
+    """Raise a `ResourceError` if a service's new spec starts PostgreSQL on unusable files."""
+    if not postgres.may_serve(spec):
+        return
+    facts = await copies.read_swarm(client)
+    live = facts.find_service(name) or {}
+    hosts = facts.list_used(live) if live else []
+    if _is_unchanged(live, spec) or facts.silent & {*hosts, *facts.disk_hosts}:
+        return
+    config = await asyncio.to_thread(image_configs.read, Service(spec).image, login)
+    server = postgres.find_server(spec, config or {})
+    if server is None:
+        return
+
+    with contextlib.suppress(HostUnreachable):
+        versions = await _read_versions(client, facts, hosts, spec)
+        # `up` copies a path's files to its new volume, unless they may be lost.
+        for path, version in (await _read_versions(client, facts, hosts, live)).items():
+            source = mounts.locate(live, path).data
+            is_dropped = data_loss.is_allowed(source, client.options.allow_data_loss)
+            if not is_dropped and not homes.is_ephemeral(spec, path):
+                versions.setdefault(path, version)
+        if conflict := server.find_conflict(spec, versions):
+            raise kit.ResourceError(
+                f"Service '{name}' would run PostgreSQL {server.major}, which {conflict}."
+            )
+
+
+def _is_unchanged(live: ApiObject, spec: ApiObject) -> bool:
+    """True if a service keeps its image, its data directory and its mounts."""
+    return (
+        images.is_same(Service(spec).image, Service(live).image)
+        and postgres.list_overrides(live) == postgres.list_overrides(spec)
+        and mounts.have_same_sources(live, spec)
+    )
+
+
+async def _read_versions(
+    client: SwarmClient,
+    facts: copies.Facts,
+    hosts: Collection[str],
+    spec: ApiObject,
+) -> dict[str, str]:
+    """Return the `PG_VERSION` of each folder in a service's mounts, by container path."""
+    versions = {}
+    for target, mount in mounts.index(spec).items():
+        location = mounts.locate(spec, target)
+        if location.kind not in (homes.Kind.DISK, homes.Kind.HOST):
+            continue
+        is_on_disk = location.kind is homes.Kind.DISK
+        root = f"{disk.FOLDER}/{location.data}" if is_on_disk else location.data
+        for host in facts.disk_hosts if is_on_disk else hosts:
+            found = await HostDisk(client, host).read_postgres(root, location.subpath)
+            for folder, version in found.items():
+                path = posixpath.normpath(f"{target}/{folder}")
+                # A nested mount may hide the folder.
+                if mounts.locate(spec, path).mount == mount:
+                    versions[path] = version
+    return versions
