@@ -38,8 +38,8 @@ class Stage:
     variables: dict[str, str] = dataclasses.field(default_factory=dict)
     is_complete: bool = True
     """False if the base image or a path depends on something outside the Dockerfile."""
-    has_health_check: bool = False
-    """True if the Dockerfile has a `HEALTHCHECK`. That of the base image is unknown."""
+    health_check: str = ""
+    """The arguments of the Dockerfile's `HEALTHCHECK`. That of the base image is unknown."""
     launchers: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The arguments of the last `ENTRYPOINT` and of the last `CMD`, by keyword."""
     user: str = ""
@@ -158,7 +158,7 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
             stage.volumes |= set(map(posixpath.normpath, known))
             stage.is_complete &= known == paths
         elif keyword == "HEALTHCHECK":
-            stage.has_health_check = arguments.upper() != "NONE"
+            stage.health_check = "" if arguments.upper() == "NONE" else arguments
         elif keyword in ("ENTRYPOINT", "CMD"):
             stage.launchers = {**stage.launchers, keyword: arguments}
         elif keyword == "USER":

@@ -53,7 +53,7 @@ def has_health_check(model: compose.StackSpec, key: str) -> bool:
     if Service(spec).health_check.get("Test"):
         return rollout_status.has_health_check(spec)
     build = model.builds.get(model.built_by.get(key, key))
-    return build is not None and dockerfiles.read_stage(build).has_health_check
+    return build is not None and bool(dockerfiles.read_stage(build).health_check)
 
 
 def list_written(service: Service) -> list[str]:
