@@ -43,12 +43,12 @@ def decode(stack: Stack, config: Mapping[str, Any]) -> env_sources.StoredFiles:
     return env_sources.StoredFiles(setting, stack.project.folder)
 
 
-def write(
+def check(
     stack: Stack,
     stored: env_sources.StoredFiles,
     changes: Mapping[pathlib.Path, bytes],
 ) -> None:
-    """Validate changed env files, and then store them encrypted in the stack's settings."""
+    """Raise a `ToolError` or a `ComposeError` if changed env files cannot be stored."""
     changed = env_sources.StoredFiles()
     changed.contents = {**stored.contents, **changes}
     size = sum(map(len, changed.contents.values()))
@@ -60,6 +60,14 @@ def write(
     # Loading the compose files refuses contents that a deployment could not read.
     list_uses(stack, changed)
 
+
+def write(
+    stack: Stack,
+    stored: env_sources.StoredFiles,
+    changes: Mapping[pathlib.Path, bytes],
+) -> None:
+    """Validate changed env files, and then store them encrypted in the stack's settings."""
+    check(stack, stored, changes)
     for file, content in changes.items():
         path = os.path.relpath(file, stack.project.folder)
         key = f"{env_sources.SETTING}[{json.dumps(path, ensure_ascii=False)}]"
