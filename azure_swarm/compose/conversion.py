@@ -61,6 +61,10 @@ class ImageVolumes:
     """The paths of each pulled image and base image that has been read."""
     unchecked: list[str] = dataclasses.field(default_factory=list)
     """The services whose images could not be read, and so may have more paths."""
+    workdirs: dict[str, str] = dataclasses.field(default_factory=dict)
+    """The working directory of each base image that a build with volumes relies on."""
+    named: list[tuple[str, str]] = dataclasses.field(default_factory=list)
+    """The service and path of each anonymous volume that azure-swarm has named."""
 
 
 @dataclasses.dataclass(frozen=True)

@@ -94,6 +94,11 @@ def find_kind(spec: ApiObject, published: int, target: int) -> str | None:
     return None
 
 
+def is_database_image(image: str) -> bool:
+    """True if an image has the name of a known database or broker."""
+    return _IMAGE.search(names.split_reference(image)[1]) is not None
+
+
 def is_database(spec: ApiObject) -> bool:
     """True if a service writes persistent data that an older image may fail to read.
 
@@ -110,10 +115,9 @@ def is_database(spec: ApiObject) -> bool:
         if mount.get("Source") and not mount.get("ReadOnly")
     ]
     images = [service.image, str(service.labels.get(IMAGE_LABEL, ""))]
-    repositories = [names.split_reference(image)[1] for image in images]
     name = service.name.removeprefix(f"{names.get_stack(service.labels)}_")
     signs = [
-        any(_IMAGE.search(repository) for repository in repositories),
+        any(map(is_database_image, images)),
         _NAME.search(name.lower()),
         any(port.get("TargetPort") in _PORTS for port in service.ports),
         any(_DATA_DIRECTORY.match(directory) for directory in directories),

@@ -23,15 +23,20 @@ def hash_context(
     extra: Sequence[str] = (),
     dockerfile: pathlib.Path | None = None,
     skipped: Collection[str] = (),
+    only: Collection[str] = (".",),
 ) -> str:
     """Hash a build context's file names, contents and executable bits, together with `extra`.
 
-    `skipped` lists paths in the context to leave out, as if they did not exist.
+    `skipped` lists paths in the context to leave out, as if they did not exist. `only` lists
+    the files and folders to include.
     """
+    prefixes = tuple("" if path == "." else f"{path}/" for path in only)
     ignored = _read_ignored(context, dockerfile)
     digest = hashlib.sha256("\0".join(extra).encode())
     try:
         for name, entry in _list_entries(context, ignored, skipped):
+            if not f"{name}/".startswith(prefixes):
+                continue
             digest.update(f"\0{name}\0".encode())
             if entry.is_symlink():
                 digest.update(f"link\0{os.readlink(entry.path)}".encode())

@@ -197,6 +197,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
         invoke={
             "swarm:index:inspectImage": inspect_image,
             "swarm:index:listImageVolumes": image_configs.list_volumes,
+            "swarm:index:listImageWorkdirs": image_configs.list_workdirs,
         },
         close=connections.close,
         adopts=True,

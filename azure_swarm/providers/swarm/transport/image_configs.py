@@ -32,6 +32,20 @@ async def list_volumes(arguments: kit.Plain) -> kit.Plain:
     It takes `images`, `accounts` (user:password by server) and `authorities` (CA
     certificates). It returns the paths by image, and omits images that cannot be read.
     """
+    found = {}
+    for image, config in (await _read_configs(arguments)).items():
+        paths = [posixpath.normpath(path) for path in config.get("Volumes") or ()]
+        found[image] = sorted(path for path in paths if path.startswith("/"))
+    return found
+
+
+async def list_workdirs(arguments: kit.Plain) -> kit.Plain:
+    """Implement `listImageWorkdirs`, which is like `listImageVolumes` for `WORKDIR`."""
+    configs = await _read_configs(arguments)
+    return {image: configs[image].get("WorkingDir") or "/" for image in configs}
+
+
+async def _read_configs(arguments: kit.Plain) -> kit.Plain:
     accounts = arguments.get("accounts") or {}
     authorities = arguments.get("authorities") or ()
     found = {}
@@ -43,8 +57,7 @@ async def list_volumes(arguments: kit.Plain) -> kit.Plain:
         login = {"username": user, "password": password} if user else None
         config = read(image, login, authorities)
         if config is not None:
-            paths = [posixpath.normpath(path) for path in config.get("Volumes") or ()]
-            found[image] = sorted(path for path in paths if path.startswith("/"))
+            found[image] = config
 
     await asyncio.gather(
         *(asyncio.to_thread(add, name) for name in arguments["images"])
