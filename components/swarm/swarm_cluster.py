@@ -247,6 +247,8 @@ class SwarmCluster(pulumi.ComponentResource):
     """The data disk's Azure resource ID."""
     snapshot_disk_id: pulumi.Output[str] | None = None
     """The data disk's ID if it existed before this update. Services wait for its snapshot."""
+    allow_data_loss: Sequence[str] = ()
+    """The volumes and bind mounts whose data this update may lose."""
     defaults = defaults.Defaults()
     """The default behaviour that `defaults_version` selects."""
     follows_tags = False
@@ -269,6 +271,7 @@ class SwarmCluster(pulumi.ComponentResource):
         facts = {"managers": len(managers), "workers": len(workers)}
         super().__init__("azure-swarm:components:SwarmCluster", name, facts, opts)
         self._args = args
+        self.allow_data_loss = args.get("allow_data_loss", ())
         update_settings = self._configure_updates(args)
         notices.suggest_latest_defaults(self.defaults)
 
