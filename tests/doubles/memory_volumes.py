@@ -51,6 +51,8 @@ class Folder:
     ballast_kib: int = 0
     owner: str = "0:0"
     children: dict[str, "Folder"] = dataclasses.field(default_factory=dict)
+    pg_version: str = ""
+    """The content of its file PG_VERSION."""
 
     @property
     def kib(self) -> int:
@@ -80,6 +82,13 @@ class Folder:
         for name in filter(None, subpath.split("/")):
             folder = folder.children.setdefault(name, Folder())
         return folder
+
+    def list_pg_versions(self, path: str = ".") -> list[str]:
+        """List the PG_VERSION files of the folder and its subfolders, as grep prints them."""
+        lines = [f"{path}/PG_VERSION:{self.pg_version}"] if self.pg_version else []
+        for name, child in self.children.items():
+            lines += child.list_pg_versions(f"{path}/{name}")
+        return lines
 
     def list_files(self, prefix: str = "") -> list[tuple[str, int]]:
         """List the rows of the folder and its subfolders, each with its subpath."""
@@ -575,6 +584,12 @@ class Script:
         folder = self._find_path(root, subpath)
         files = folder.list_files() if folder else []
         return [folder.kib, _hash(str(files))] if files else [0]
+
+    def _postgres(self, root: str, subpath: str) -> list[str]:
+        if root.startswith(f"{disk.FOLDER}/") and not self._is_mounted():
+            return []
+        folder = self._find_path(root, subpath) or Folder()
+        return [line for line in folder.list_pg_versions() if line.count("/") <= 3]
 
     def _written(self, container: str, name: str) -> list[str]:
         folder = self._files.find_container(container) and self._find_data(name)

@@ -62,6 +62,9 @@ class RealHost:
             f"'mkdir -p {path}; echo row >>{path}/rows; chown -R 999:998 {path}'"
         )
 
+    def put_pg_version(self, folder):
+        self._machine.run(f"mkdir -p {folder}; echo 17 >{folder}/PG_VERSION")
+
     def read_owner(self, path):
         return self._machine.run(f"stat -c %u:%g {disk.FOLDER}/{path}").strip()
 
@@ -121,6 +124,9 @@ class MemoryHost:
         self._volumes.put_on_host("host", source, subpath=subpath)
         root = self._files.find_folder(source) or self._files.folders[source]
         root.find(subpath).owner = "999:998"
+
+    def put_pg_version(self, folder):
+        self._files.create_folder(folder).pg_version = "17"
 
     def read_owner(self, path):
         return memory_volumes.Folder(children=self._volumes.disk).find(path).owner
@@ -237,6 +243,14 @@ async def play_imports(host):
     seen["missing folder"] = await host.disk.probe("/srv/i-none")
     seen["missing volume"] = await host.disk.probe("i-none")
     seen["missing subpath"] = await host.disk.probe("i-local", "none")
+    for subpath in ("", "/17/docker", "/17/docker/deeper"):
+        host.put_pg_version(f"/srv/i-pg{subpath}")
+    assert await host.disk.read_postgres("/srv/i-pg") == {
+        ".": "17",
+        "./17/docker": "17",
+    }
+    seen["versions in a subpath"] = await host.disk.read_postgres("/srv/i-pg", "17")
+    seen["versions of a missing volume"] = await host.disk.read_postgres("i-none")
 
     sources = {
         "i-one": ("/srv/i-bind", ""),

@@ -31,7 +31,13 @@ from azure_swarm.providers.swarm.transport import (
 from azure_swarm.sandbox import endpoint, home, plugin
 from azure_swarm.scaffold import review
 from tests import certificates
-from tests.doubles import azure_cli, memory_services, memory_tasks, memory_volumes
+from tests.doubles import (
+    azure_cli,
+    memory_services,
+    memory_tasks,
+    memory_volumes,
+    postgres_image,
+)
 from tests.sandbox import pulumi_project
 from tests.team import checkouts, images
 from tests.upgrade import world
@@ -255,9 +261,21 @@ class Lab(contextlib.ExitStack):
         return status, headers, answer
 
     def _read_config(self, image):
-        if image in self.unreadable:
+        if self.unreadable & {image, image.partition("@")[0]}:
             return None
-        return {"Volumes": {path: {} for path in self.image_volumes.get(image, ())}}
+        volumes = {path: {} for path in self.image_volumes.get(image, ())}
+        return {"Volumes": volumes, **postgres_image.make_config(self.describe(image))}
+
+    def _start_postgres(self, task):
+        """Return False if the task runs a PostgreSQL server that rejects its files."""
+        spec = task["Spec"]["ContainerSpec"]
+        config = postgres_image.make_config(self.describe(spec["Image"]))
+        for machines in self._machines_by_ca.values() if config else ():
+            for machine in machines.all.values():
+                container = machine.files.containers.get(task["Name"])
+                if container and container.task is task:
+                    return postgres_image.start(config, spec, container.mounts)
+        return True
 
     def _inspect_image(self, image):
         digest = self.registries.find_digest(image)
@@ -269,6 +287,6 @@ class Lab(contextlib.ExitStack):
         container = task["Spec"]["ContainerSpec"]
         if not self.registries.find_digest(container["Image"]):
             fault = "offline"
-        elif self.fails(container):
+        elif self.fails(container) or not self._start_postgres(task):
             fault = "broken"
         return _START_TASK(task, fault)
