@@ -14,6 +14,7 @@ from azure_swarm.engine_api import (
     automation,
     platforms,
     rollout_status,
+    task_history,
 )
 from azure_swarm.engine_api.rollout_status import Verdict
 from azure_swarm.providers import kit
@@ -87,11 +88,13 @@ async def wait_until_complete(
     progress: Callable[[str], None],
     on_tasks: Callable[[Sequence[ApiObject]], Awaitable[None]] | None = None,
     secrets: Collection[str] = (),
+    history: task_history.TaskHistory | None = None,
 ) -> None:
     """Wait until a service has converged: every task runs the desired spec and stays up.
 
     `seconds` limits the time without progress, on top of the delays in the service's own settings.
-    `limit` caps the total wait. `on_tasks` is called with the tasks after each poll.
+    `limit` caps the total wait. `on_tasks` is called with the tasks after each poll, and `history`
+    records them.
 
     Tasks that keep exiting fail the service only after two minutes, because an application may exit
     until its database responds, and a registry may reject pulls for a while. On failure, stop a
@@ -106,6 +109,8 @@ async def wait_until_complete(
     async def is_complete() -> bool:
         nonlocal shown, failed
         service, tasks, nodes = await poll_service(client, service_id)
+        if history is not None:
+            history.note(tasks, nodes)
         if on_tasks is not None:
             await on_tasks(tasks)
 

@@ -21,6 +21,7 @@ from azure_swarm.engine_api import (
     homes,
     names,
     rollout_status,
+    task_history,
 )
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import convergence
@@ -37,6 +38,8 @@ class Previous:
     spec: ApiObject | None = None
     """None if no version is known to have worked."""
     is_one_off: bool = False
+    history: task_history.TaskHistory | None = None
+    """The tasks of a database, to be followed during the update."""
 
 
 async def read_previous(
@@ -56,7 +59,13 @@ async def read_previous(
     is_one_off = rollout_status.runs_once(service, tasks) or _may_be_one_off(
         spec, tasks
     )
-    return Previous(spec, is_one_off)
+    # Swarm may have pruned tasks of an earlier update that started beside the old task.
+    may_have_gap = spec is not service["Spec"] and Service(service).starts_first
+    if may_have_gap or not databases.is_database(spec):
+        return Previous(spec, is_one_off)
+    history = task_history.TaskHistory()
+    history.note(tasks, nodes)
+    return Previous(spec, is_one_off, history)
 
 
 def _is_unfinished(service: ApiObject) -> bool:
@@ -146,6 +155,9 @@ async def _attempt(
     name = inputs["name"]
     seconds = context.timeout or inputs["timeoutSeconds"]
     service = await _wait_for_swarm_rollback(client, service_id, seconds)
+    if previous.history:
+        _, tasks, nodes = await convergence.read_service(client, service_id)
+        previous.history.note(tasks, nodes)
     obstacle = _find_obstacle(previous, service, inputs["spec"])
     if previous.spec and not obstacle:
         try:
@@ -217,7 +229,15 @@ def _find_obstacle(previous: Previous, service: ApiObject, wanted: ApiObject) ->
         return "the update changed where it stores its data"
 
     is_database = databases.is_database(live) or databases.is_database(previous.spec)
-    if is_database and _get_digest(previous.spec) != _get_digest(live):
+    image = Service(previous.spec).image
+    is_untouched = previous.history and previous.history.has_only_rejections_since(
+        image
+    )
+    if (
+        is_database
+        and not is_untouched
+        and _get_digest(previous.spec) != _get_digest(live)
+    ):
         command = hints.current().make("rollback", SERVICE=live["Name"])
         return (
             "it is a database, and the new image may have upgraded its data. "

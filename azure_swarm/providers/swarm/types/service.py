@@ -481,7 +481,7 @@ class Service(kit.ResourceType):
             recorded = names.replace_references(recorded, old_ids)
             previous = await restoration.read_previous(client, service["ID"], recorded)
         try:
-            return await self._roll_out(context, inputs, spec, service)
+            return await self._roll_out(context, inputs, spec, service, previous)
         except kit.InitializationFailed as error:
             if isinstance(error.__cause__, asyncio.CancelledError):
                 raise
@@ -540,6 +540,7 @@ class Service(kit.ResourceType):
         inputs: Plain,
         spec: Plain,
         service: Plain | None,
+        previous: restoration.Previous,
     ) -> str:
         """Write a resolved spec, take over its ports, and return the service's id."""
         client = self._client.get()
@@ -547,10 +548,12 @@ class Service(kit.ResourceType):
         moves = await self._find_moves(client, inputs["name"], spec)
         if gained := [move.port for move in moves if not move.begun]:
             without_ports = ports.remove_ports(spec, gained)
-            service_id = await self._write(context, inputs, without_ports, service)
+            service_id = await self._write(
+                context, inputs, without_ports, service, previous
+            )
             service = {"ID": service_id, "Spec": without_ports}
             await ports.release(client, moves)
-        service_id = await self._write(context, inputs, spec, service, moves)
+        service_id = await self._write(context, inputs, spec, service, previous, moves)
         await service_data.pin(client, service_id, inputs["spec"])
         await service_data.warn_of_anonymous(client, context, service_id)
         return service_id
@@ -561,6 +564,7 @@ class Service(kit.ResourceType):
         inputs: Plain,
         spec: Plain,
         service: Plain | None,
+        previous: restoration.Previous,
         moves: Sequence[ports.Move] = (),
     ) -> str:
         """Create or update the service, wait until it converges, and return its id."""
@@ -598,6 +602,7 @@ class Service(kit.ResourceType):
                 limit=context.timeout or math.inf,
                 progress=context.progress,
                 on_tasks=lambda tasks: ports.free_node(client, moves, tasks),
+                history=previous.history,
                 secrets=context.secrets,
             )
         except (kit.ResourceError, asyncio.CancelledError) as error:
