@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import fnmatch
+import itertools
 import json
 import os
 import pathlib
@@ -48,12 +49,19 @@ class Stage:
     """The working directory. It is relative while it depends on the base image."""
     copies: tuple[Copy, ...] = ()
     """The paths of the build context that reach this stage, also through other stages."""
+    artifacts: tuple[Copy, ...] = ()
+    """The target of each `COPY --from`, with each path that the other stage may have compiled."""
 
     @property
     def command(self) -> str:
         """The entrypoint and the command as one line, without those of the base image."""
         texts = [self.launchers.get(keyword, "") for keyword in ("ENTRYPOINT", "CMD")]
-        return " ".join(re.findall(r'[^\s\[\]",]+', " ".join(texts)))
+        return " ".join(split_command(" ".join(texts)))
+
+
+def split_command(text: str) -> list[str]:
+    """Return the words of a command, which may be written as a JSON list."""
+    return re.findall(r'[^\s\[\]",]+', text)
 
 
 def find_build(project: model.Project, name: str) -> conversion.Build | None:
@@ -133,6 +141,7 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
     stage = preamble
     contexts = build.options.get("additional_contexts", ())
     stages = dict.fromkeys(contexts, Stage(is_complete=False)) | {"scratch": Stage()}
+    numbers = map(str, itertools.count())
     for keyword, arguments in _list_instructions(text):
         if keyword == "FROM":
             words = [
@@ -142,7 +151,7 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
             image = Stage(is_complete=False) if "$" in base else Stage(base)
             parent = stages.get(base.lower(), image)
             stage = dataclasses.replace(parent, variables=dict(parent.variables))
-            stages |= {name.lower(): stage for name in words[2:]}
+            stages |= {name.lower(): stage for name in [next(numbers), *words[2:]]}
         elif keyword == "ARG":
             for word in shlex.split(arguments):
                 name, _, default = word.partition("=")
@@ -170,6 +179,7 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
             # The builder accepts quotes that a shell does not.
             with contextlib.suppress(ValueError):
                 stage.copies += tuple(_list_copies(arguments, stage, stages, build))
+                stage.artifacts += tuple(_list_artifacts(arguments, stage, stages))
     return stages.get(build.target.lower(), stage)
 
 
@@ -192,7 +202,7 @@ def _list_copies(
     for source in map(_normalize, sources):
         if origin:
             copies = stages.get(origin[1].lower(), Stage()).copies
-            yield from _follow(copies, "/" / source, target)
+            yield from follow(copies, "/" / source, target)
             continue
         source = source.relative_to(source.anchor)
         is_into_folder = destination.endswith(("/", "."))
@@ -202,7 +212,20 @@ def _list_copies(
             yield Copy(source, target)
 
 
-def _follow(
+def _list_artifacts(
+    arguments: str, stage: Stage, stages: Mapping[str, Stage]
+) -> Iterator[Copy]:
+    """Pair the target of a `COPY --from` with each path of the context in the other stage."""
+    origin = re.search(r"--from=(\S+)", arguments)
+    if other := origin and stages.get(origin[1].lower()):
+        *_, destination = _split_paths(_FLAGS.sub("", arguments), stage)
+        target = _normalize(posixpath.join(stage.workdir, destination))
+        sources = {copy.source for copy in (*other.copies, *other.artifacts)}
+        # A stage without copies can read the whole context with `RUN --mount`.
+        yield from (Copy(source, target) for source in sources or [_normalize(".")])
+
+
+def follow(
     copies: tuple[Copy, ...],
     source: pathlib.PurePosixPath,
     target: pathlib.PurePosixPath,

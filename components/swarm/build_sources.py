@@ -29,12 +29,17 @@ def identify(
     if untracked and env_values.is_deploying_to_azure():
         _warn(image, untracked)
 
-    settings = [*compose_files, *pathlib.Path.cwd().glob("Pulumi*.yaml")]
-    paths = {os.path.relpath(file.resolve(), context) for file in settings}
-    skipped = {*untracked, *(path for path in paths if not path.startswith("../"))}
+    skipped = {*untracked, *list_settings(context, compose_files)}
     if not skipped:
         return image.content_hash
     return f"{image.content_hash} {container_image.hash_content(name, args, skipped)}"
+
+
+def list_settings(context: pathlib.Path, files: Sequence[pathlib.Path]) -> set[str]:
+    """List the paths that the stack files and the given files have inside a build context."""
+    settings = [*files, *pathlib.Path.cwd().glob("Pulumi*.yaml")]
+    paths = {os.path.relpath(file.resolve(), context) for file in settings}
+    return {path for path in paths if not path.startswith("../")}
 
 
 def _warn(image: pulumi.Resource, untracked: Sequence[str]) -> None:

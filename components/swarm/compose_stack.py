@@ -16,6 +16,7 @@ from azure_swarm.components.host import present
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import (
     env_values,
+    hidden_code,
     image_volumes,
     missing_files,
     notices,
@@ -395,6 +396,7 @@ class ComposeStack(pulumi.ComponentResource):
             pulumi.info(image_volumes.describe_unchecked(unchecked), self)
 
         self._images = service_images.ServiceImages(self, args)
+        self._guard = hidden_code.Guard(self, model, update, self._images)
         networks = args.get("networks", {})
         self.ids = {f"net:{key}": network_id for key, network_id in networks.items()}
         self.object_names = {}
@@ -465,6 +467,7 @@ class ComposeStack(pulumi.ComponentResource):
             {
                 "services": sorted(self.services),
                 "readings": readings,
+                hidden_code.OUTPUT: self._guard.record,
                 image_volumes.OUTPUT: image_volumes.make_record(model),
                 missing_files.OUTPUT: pulumi.Output.from_input(env_entries),
             }
@@ -600,6 +603,7 @@ class ComposeStack(pulumi.ComponentResource):
         nodes = self._cluster.list_needed(spec)
         parts = pulumi.Output.all(nodes, needed, failures.list_succeeded(earlier))
         depends_on = parts.apply(lambda lists: [*itertools.chain(*lists)])
+        depends_on = self._guard.delay(depends_on)
         on_swarm = self._cluster.make_options(self, depends_on)
         hidden, options = self._hide_secrets(args, on_swarm)
         self.services[service] = sdk.Service(name, hidden, options)

@@ -5,8 +5,9 @@ that all machines agree and a preview does not use up a registry's pull limit.
 """
 
 import dataclasses
+import functools
 import hashlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import pulumi
@@ -47,11 +48,7 @@ def read(model: compose.StackSpec, access: Access) -> None:
 
     recorded = access.recorded or _read_record("images")
     images = {stage.base for stage in stages.values() if stage.base}
-    found = {
-        image: recorded[_hash(image)] for image in images if _hash(image) in recorded
-    }
-    if unknown := images if requests.read().pull else images - found.keys():
-        found |= look_up(sorted(unknown), access)
+    found = _recall(images, recorded, lambda unknown: look_up(unknown, access))
 
     result = model.image_volumes
     result.by_image.update(found)
@@ -61,9 +58,35 @@ def read(model: compose.StackSpec, access: Access) -> None:
         if not stage.is_complete or (stage.base and stage.base not in found):
             result.unchecked.append(key)
 
+    bases = {
+        stage.base
+        for key, stage in stages.items()
+        if result.by_service[key] and (stage.copies or stage.artifacts)
+    }
+    ask = functools.partial(_invoke, "listImageWorkdirs", access=access)
+    result.workdirs.update(_recall(bases & found.keys(), _read_record("workdirs"), ask))
+
+
+def _recall(
+    images: set[str],
+    recorded: Mapping[str, Any],
+    ask: Callable[[Sequence[str]], dict[str, Any]],
+) -> dict[str, Any]:
+    """Return a recorded property of each image, and ask for those that are not recorded."""
+    found = {
+        image: recorded[_hash(image)] for image in images if _hash(image) in recorded
+    }
+    if unknown := images if requests.read().pull else images - found.keys():
+        found |= ask(sorted(unknown))
+    return found
+
 
 def look_up(images: Sequence[str], access: Access) -> dict[str, list[str]]:
     """Return the `VOLUME` paths of each readable image; empty when running against mocks."""
+    return _invoke("listImageVolumes", images, access)
+
+
+def _invoke(function: str, images: Sequence[str], access: Access) -> dict[str, Any]:
     if not plugins.is_run_by_pulumi():
         return {}
     plugins.provide()
@@ -76,9 +99,7 @@ def look_up(images: Sequence[str], access: Access) -> dict[str, list[str]]:
         "accounts": pulumi.Output.secret(accounts),
         "authorities": list(access.authorities.values()),
     }
-    return dict(
-        pulumi.runtime.invoke("swarm:index:listImageVolumes", arguments).value or {}
-    )
+    return dict(pulumi.runtime.invoke(f"swarm:index:{function}", arguments).value or {})
 
 
 def describe_unchecked(services: Sequence[str]) -> str:
@@ -101,7 +122,8 @@ def make_record(model: compose.StackSpec) -> dict[str, Any]:
         if key not in found.unchecked:
             anonymous[spec["Name"]] = sorted(set(paths) - mounts.index(spec).keys())
     images = {_hash(image): paths for image, paths in found.by_image.items()}
-    return {"images": images, "anonymous": anonymous}
+    workdirs = {_hash(image): path for image, path in found.workdirs.items()}
+    return {"images": images, "anonymous": anonymous, "workdirs": workdirs}
 
 
 def may_be_anonymous(service: str, path: str) -> bool:
@@ -112,8 +134,8 @@ def may_be_anonymous(service: str, path: str) -> bool:
     return path in _read_record("anonymous").get(service, [path])
 
 
-def _read_record(part: str) -> dict[str, list[str]]:
-    merged: dict[str, list[str]] = {}
+def _read_record(part: str) -> dict[str, Any]:
+    merged: dict[str, Any] = {}
     for state in last_update.list_states(_STACK):
         merged |= state.get(OUTPUT, {}).get(part, {})
     return merged

@@ -48,6 +48,7 @@ def assign(model: compose.StackSpec) -> list[tuple[str, str]]:
                 labels[_FROM_IMAGE] = "true"
             named = {**mount, "Source": name, "VolumeOptions": {"Labels": labels}}
             spec.update(mounts.replace(spec, [*Service(spec).mounts, named]))
+            model.image_volumes.named.append((key, path))
     return notices
 
 

@@ -1,0 +1,180 @@
+"""Refuses a release whose code would be hidden by a volume that `volume_names` has named.
+
+Docker fills a volume only from its first image. The result depends on the previous state,
+which has a hash of the files of that image (docs/adr/volumes.md).
+"""
+
+from typing import Any, TypedDict
+
+import pulumi
+
+from azure_swarm import compose, failures
+from azure_swarm.components import inputs, last_update
+from azure_swarm.components.swarm import release_record, service_images, volume_files
+from azure_swarm.engine_api import Service, homes, mounts
+from azure_swarm.providers.swarm import sdk
+from azure_swarm.releases import origins, versions
+
+OUTPUT = "firstFiles"
+"""The output of a `ComposeStack` that stores `Guard.record`."""
+_STACK = "azure-swarm:components:ComposeStack"
+
+
+class FirstFiles(TypedDict):
+    """The files that a volume got from its first image."""
+
+    hash: str
+    """Empty if the files are unknown."""
+    mounts: list[str]
+    """The service's mount paths at that time. Later hashes must leave out the same files."""
+    filled: bool
+    """Whether a later run has seen the volume deployed. A failed build does not fill it."""
+
+
+class Guard:
+    """Checks an application's built images against its volumes, or raises a `ComponentError`."""
+
+    def __init__(
+        self,
+        stack: pulumi.Resource,
+        model: compose.StackSpec,
+        update: release_record.Update,
+        images: service_images.ServiceImages,
+    ) -> None:
+        self._stack = stack
+        self._model = model
+        self._update = update
+        previous = last_update.find(_STACK, stack.pulumi_resource_name)
+        self.record: dict[str, FirstFiles] = dict(previous.get(OUTPUT, {}))
+        """By volume. An entry outlives its service, as the volume does."""
+        self._pending: list[pulumi.Output[None]] = []
+        refusals = [
+            self._check(key, path, images.declare(key))
+            for key, path in model.image_volumes.named
+            if model.built_by.get(key, key) in model.builds
+        ]
+        if any(refusals):
+            raise inputs.ComponentError("\n".join(filter(None, refusals)))
+
+    def delay(self, value: pulumi.Output[Any]) -> pulumi.Output[Any]:
+        """Delay a value until the images of `imagesFrom`, which arrive later, are checked."""
+        if not self._pending:
+            return value
+        return pulumi.Output.all(*self._pending).apply(lambda _: value)
+
+    def _check(self, key: str, path: str, wanted: service_images.Wanted) -> str:
+        """Warn about a volume that hides files. Return the refusal, or an empty string."""
+        spec = self._model.services[key]
+        volume = mounts.index(spec)[path]["Source"]
+        files = volume_files.VolumeFiles(self._model, key, path, mounts.index(spec))
+        first = self.record[volume] = self._recall(key, volume)
+        current = ""
+        if self._is_from_checkout(wanted):
+            mounted = mounts.index(spec).keys() & first["mounts"]
+            current = volume_files.VolumeFiles(self._model, key, path, mounted).hash()
+
+        is_new = first["filled"] and self._is_new(key, wanted, first)
+        is_hidden = is_new and not (current and current == first["hash"])
+        is_unknown = first["filled"] and not first["hash"]
+        others = self._list_other_releases(spec["Name"]) if is_unknown else []
+        # An unchanged image is the first one only if no release had another image.
+        if not (files.is_code and (is_new or others)):
+            first["hash"] = first["hash"] or current
+
+        fact = (
+            f"Service '{spec['Name']}' has the volume '{volume}' at {path}, which keeps "
+            "the files of its first image."
+        )
+        if not files.is_code:
+            if (is_hidden and files.sources) or (is_new and files.has_workdir):
+                self._warn(
+                    f"{fact} Newer files of the image have no effect there.", path
+                )
+            return ""
+
+        verb = "would" if first["hash"] and current else "may"
+        refusal = f"{fact} It {verb} hide the code of this release. {_advise(path)}"
+        if is_hidden and wanted.source:
+            return refusal
+        if is_hidden:
+            check = _require_digest(wanted, self._get_deployed(key).image, refusal)
+            self._pending.append(pulumi.Output.from_input(check))
+        if others:
+            fact += (
+                " The service may already run outdated code, because release "
+                f"{others[0]} had another image."
+            )
+        self._warn(f"{fact} A release cannot replace the code there.", path)
+        return ""
+
+    def _recall(self, key: str, volume: str) -> FirstFiles:
+        """Return a volume's record, without a hash if it has none or was never deployed."""
+        is_deployed = volume in homes.list_volumes(self._get_deployed(key).source)
+        first = self.record.get(volume)
+        if first and (first["filled"] or is_deployed):
+            return {**first, "filled": True}
+        mounted = sorted(mounts.index(self._model.services[key]))
+        return {"hash": "", "mounts": mounted, "filled": is_deployed}
+
+    def _get_deployed(self, key: str) -> Service:
+        resource = f"{self._stack.pulumi_resource_name}_{key}"
+        return Service(last_update.find(sdk.Service.token, resource).get("spec", {}))
+
+    def _warn(self, text: str, path: str) -> None:
+        pulumi.warn(f"{text} {_advise(path)}", self._stack)
+
+    def _is_from_checkout(self, wanted: service_images.Wanted) -> bool:
+        """True if an image is built from this checkout, or promoted from the same commit."""
+        promotion = self._update.record.promotion
+        if promotion is None or wanted.source not in promotion.digests.values():
+            return wanted.is_reusable
+        built = promotion.applications.get(self._model.name)
+        own = origins.read_application(self._update.sources[self._model.name])
+        return bool(own.commit) and not own.dirty and built == own
+
+    def _is_new(
+        self, key: str, wanted: service_images.Wanted, first: FirstFiles
+    ) -> bool:
+        """True unless a service keeps its image, or gets another build of the same source."""
+        stored = self._update.record
+        name = self._model.services[key]["Name"]
+        hold = stored.holds.get(name)
+        is_held = hold and hold.applies_to(versions.Version("", wanted.source))
+        if is_held or self._update.keeps_images:
+            return False
+        digest = wanted.pushed_digest or wanted.source
+        if self._get_deployed(key).image.endswith(f"@{digest}"):
+            return False
+        working = stored.list_working(name)
+        if first["hash"]:
+            return not any(one.has_content(wanted.source) for one in working)
+        # Without a hash to compare, an untracked file alone must not cause a refusal.
+        return not any(one.has_source(wanted.source) for one in working)
+
+    def _list_other_releases(self, name: str) -> list[int]:
+        """List the releases in which a service's image had another source than it has now."""
+        stored = self._update.record
+        return [
+            release.number
+            for running in stored.list_working(name)
+            for release in stored.releases
+            if not release.services.get(name, running).has_source(running.source)
+        ]
+
+
+async def _require_digest(
+    wanted: service_images.Wanted, image: str, refusal: str
+) -> None:
+    """End the program if another stack supplies a different image than the running one."""
+    digest = await pulumi.Output.from_input(wanted.actual_source).future()
+    if digest and not image.endswith(f"@{digest}"):
+        failures.explain(refusal)
+
+
+def _advise(path: str) -> str:
+    return (
+        f"To use each release's files, {homes.advise_ephemeral(path)}. In the same update, "
+        f"mount a new named volume at each folder inside {path} where this service has "
+        "stored data, such as uploads: 'up' copies the files there. To keep the old "
+        f"files instead, mount a named volume at {path}."
+    )
