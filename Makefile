@@ -106,13 +106,14 @@ unit: ## Run the unit tests
 	@tools/setup/run venv
 	@env -u MAKEFLAGS $(python) -m pytest -q -m '$(or $(marked),not long)' -n auto --dist worksteal $(wildcard tests/unit examples/*/test_*.py)
 
-test: setup ## Run `check`, and deploy, change and destroy an environment on your machine
-	@$(MAKE) --no-print-directory -j 2 check test-smoke all_steps=$(if $(filter test-ci test-all,$(MAKECMDGOALS)),1)
+test: setup ## Run `check` without its slow tests, and deploy, change and destroy an environment on your machine
+	@$(MAKE) --no-print-directory -j 2 check test-smoke \
+		$(if $(filter test-ci test-all,$(MAKECMDGOALS)),all_steps=1,marked='not long and not slow')
 
 test-smoke:
 	@env -u MAKEFLAGS $(python) -m tests.smoke $(if $(all_steps),,--short)
 
-test-ci: test ## Run `test` with all steps of `smoke`, and the other suites, without the long tests (about an hour on two cores)
+test-ci: test ## Run `check`, `smoke` and the other suites, without the long tests (about an hour on two cores)
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked='not long'
 
 test-long: setup ## Run the tests with the mark `long` (several hours)

@@ -12,6 +12,8 @@ import azure_swarm
 from azure_swarm import defaults
 from tests import components_page, goldens, manual
 
+pytestmark = pytest.mark.slow
+
 _ROOT = pathlib.Path(__file__).parents[2]
 _EXAMPLES = sorted((_ROOT / "examples").glob("*/__main__.py"))
 _PAGE = "docs/programs.md"

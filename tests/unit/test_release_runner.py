@@ -10,6 +10,8 @@ import pytest
 from tests import checkout, measurement
 from tests.release import results
 
+pytestmark = pytest.mark.slow
+
 # Each case logs its name, and then runs the code that a test has planned for it.
 CASES = """
 import os, pathlib, signal, pytest

@@ -12,6 +12,8 @@ from azure_swarm import arm, custom_data
 from azure_swarm.arm import catalogue, disk_backup, template
 from tests.unit.stacks import environments
 
+pytestmark = pytest.mark.slow
+
 _GROUP = "azure-native:resources:ResourceGroup"
 _INTERFACE = "azure-native:network:NetworkInterface"
 _SUBNET = "azure-native:network:Subnet"

@@ -14,6 +14,8 @@ from tests import goldens
 from tests.unit.arm import evaluator
 from tests.unit.stacks import environments
 
+pytestmark = pytest.mark.slow
+
 _PARAMETERS: dict[str, Any] = {
     template.OPERATOR_KEY: "ssh-ed25519 OPERATOR",
     template.NETWORKS: ["203.0.113.0/24"],

@@ -11,6 +11,8 @@ from azure_swarm.arm import template
 from tests.unit.arm import evaluator
 from tests.unit.stacks import environments
 
+pytestmark = pytest.mark.slow
+
 _PARAMETERS: dict[str, Any] = {
     template.OPERATOR_KEY: "ssh-ed25519 OPERATOR",
     template.NETWORKS: ["198.51.100.7/32", "192.0.2.0/24"],

@@ -14,6 +14,8 @@ from azure_swarm import compose
 from azure_swarm.compose import model, refusals
 from tests import damage
 
+pytestmark = pytest.mark.slow
+
 _SEEDS = range(300)
 _LARGE = 100 * 1024
 _BOMBS = {

@@ -13,6 +13,8 @@ import pytest
 from tests import checkout
 from tests.upgrade import releases
 
+pytestmark = pytest.mark.slow
+
 MAKE = """
 make() {
     case "$*" in

@@ -10,6 +10,8 @@ from azure_swarm.providers import kit
 from tests.doubles import memory_swarm, swarm_provider, virtual_time
 from tests.doubles.provider_process import ProviderProcess
 
+pytestmark = pytest.mark.slow
+
 _SPEC = {
     "TaskTemplate": {
         "ContainerSpec": {"Image": "web@sha256:1"},

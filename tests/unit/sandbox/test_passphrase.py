@@ -4,6 +4,8 @@ import pytest
 
 from azure_swarm.sandbox import passphrase
 
+pytestmark = pytest.mark.slow
+
 # Written by pulumi 3.258.0 for the passphrase `for-azure`.
 SALT = "v1:ZRSpazywuRA=:v1:NT6rD3K1+1cLbMcD:jQnJoOGexfHlmwV+bjlu3Xi/F7ozgg=="
 

@@ -12,6 +12,8 @@ import pytest
 from azure_swarm.operate.stack import pulumi_cli
 from tests import checkout
 
+pytestmark = pytest.mark.slow
+
 # Logins, and what chooses a state, a stack, a passphrase or an engine elsewhere. The
 # sandbox has none of them.
 ABSENT = {

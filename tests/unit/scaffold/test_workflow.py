@@ -14,6 +14,8 @@ from tests import checkout, manual
 from tests.installed.workflow import FILE, SHA, Runner
 from tests.unit.scaffold.test_project import PIN, git, read, write
 
+pytestmark = pytest.mark.slow
+
 COMPOSE = "{services: {web: {image: a, secrets: [key]}}, secrets: {key: {file: key}}}"
 
 

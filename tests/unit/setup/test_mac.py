@@ -19,6 +19,8 @@ from tests.unit.setup import test_make
 from tests.unit.stacks import team
 from tests.upgrade import releases
 
+pytestmark = pytest.mark.slow
+
 # No flock, setsid, sha256sum, shuf or timeout.
 PROGRAMS = (
     "awk", "basename", "cat", "chmod", "cp", "cut", "date", "dirname", "env", "grep", "head", "ln", "ls", "make",

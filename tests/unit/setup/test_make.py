@@ -17,6 +17,8 @@ from azure_swarm.cli import commands
 from tests.upgrade import offers
 from tools import make
 
+pytestmark = pytest.mark.slow
+
 ROOT = pathlib.Path(__file__).parents[3]
 # Variables of the make that runs these tests.
 MAKE = ("MAKEFLAGS", "MAKELEVEL", "MFLAGS", "MAKEOVERRIDES")

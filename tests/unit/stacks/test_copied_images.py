@@ -9,6 +9,8 @@ from azure_swarm.components import inputs
 from azure_swarm.stacks import platform, settings
 from tests.unit.stacks import environments
 
+pytestmark = pytest.mark.slow
+
 _COPY = "swarm:index:ImageCopy"
 _SERVICE = "swarm:index:Service"
 _OLD, _NEW = (f"sha256:{digit * 64}" for digit in "12")

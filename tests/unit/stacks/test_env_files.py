@@ -13,6 +13,8 @@ from azure_swarm.engine_api import Service
 from tests import variations
 from tests.unit.stacks import environments
 
+pytestmark = pytest.mark.slow
+
 _STACK = "azure-swarm:components:ComposeStack"
 _TYPES = (":Service", ":Config", ":Secret", ":Network", ":RemoteImage")
 _OPTIONAL = {"path": "web.env", "required": False}

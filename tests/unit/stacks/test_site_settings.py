@@ -10,6 +10,8 @@ from azure_swarm.components import last_update
 from azure_swarm.components.swarm.sites import built_in
 from tests.unit.stacks import environments
 
+pytestmark = pytest.mark.slow
+
 SERVICE = "swarm:index:Service"
 LETS_ENCRYPT = built_in.SiteOptions.acme_directory
 STAGING = "https://acme-staging-v02.api.letsencrypt.org/directory"

@@ -21,6 +21,8 @@ from tests.unit.operate import samples
 from tests.unit.operate.health import test_inspection
 from tests.unit.operate.hosts import test_power
 
+pytestmark = pytest.mark.slow
+
 GIB = 2**30
 MIB = 2**20
 DAY = 86_400

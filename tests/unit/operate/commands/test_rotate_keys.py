@@ -13,6 +13,8 @@ from azure_swarm.operate.stack import state
 from tests.doubles import keyed_hosts
 from tests.doubles.keyed_hosts import HOST, JUMP
 
+pytestmark = pytest.mark.slow
+
 # Two writes of the state, and two requests to each server.
 STEPS = 6
 

@@ -16,6 +16,8 @@ from tests.doubles import memory_swarm, swarm_provider, virtual_time
 from tests.unit.operate.health import test_jobs
 from tests.unit.providers.services import test_revival
 
+pytestmark = pytest.mark.slow
+
 _SPEC = {
     "TaskTemplate": {"ContainerSpec": {"Image": "web@sha256:1"}},
     "Mode": {"Replicated": {"Replicas": 5}},

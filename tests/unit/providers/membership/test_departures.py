@@ -17,6 +17,8 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 from azure_swarm.providers.swarm.types.nodes import LeaveQueue, SwarmNode
 from tests.doubles import swarm_provider, virtual_time
 
+pytestmark = pytest.mark.slow
+
 _OLD = [f"worker-{index}" for index in range(4)]
 _NEW = [f"new-{index}" for index in range(4)]
 _SPEC = {

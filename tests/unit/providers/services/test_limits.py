@@ -7,6 +7,8 @@ import pytest
 from azure_swarm.providers import kit
 from tests.doubles import memory_tasks, swarm_provider, virtual_time
 
+pytestmark = pytest.mark.slow
+
 _MINUTE = 60 * 10**9
 _JOB = {"ReplicatedJob": {"TotalCompletions": 1}}
 
