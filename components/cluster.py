@@ -632,6 +632,7 @@ class Cluster:
         hosts = list(zip(self._plan, self.hosts.values(), strict=True))
         labels = {host.host_name: plan.labels for plan, host in hosts if plan.labels}
         authorities = self._args.get("registry_authorities", {})
+        copies = bool(self._args.get("images_from") or self._args.get("image_digests"))
         args: swarm_cluster.SwarmClusterArgs = {
             **inputs.select(swarm_cluster.SwarmInputs, self._args),
             "managers": [host for plan, host in hosts if plan.role == "manager"],
@@ -645,7 +646,9 @@ class Cluster:
             "subnet_size": self._network_options.swarm_subnet_size,
             "data_path_port": self._network_options.data_path_port,
             "moving_volumes": sorted(disk.collect_volumes(self._applications.on_disk)),
-            "mounts": self._applications.collect_mounts(),
+            "mounts": self._applications.collect_mounts(
+                self._swarm_name, copies_images=copies
+            ),
         }
         if self._applications.routes and built_in.VOLUME not in args["moving_volumes"]:
             # Losing this volume is safe: the proxies keep their current certificates until new

@@ -17,6 +17,8 @@ from azure_swarm.components.swarm import (
     image_volumes,
     log_retention,
     placement,
+    postgres_images,
+    release_record,
     schedules,
     secret_values,
     storage,
@@ -63,14 +65,18 @@ class Applications:
                     paths[port.published] = labels[READY_LABEL]
         return paths
 
-    def collect_mounts(self) -> dict[str, Any]:
+    def collect_mounts(self, swarm: str, *, copies_images: bool) -> dict[str, Any]:
         """Return the mounts by service name, for the `mounts` input of `SwarmCluster`."""
+        update = release_record.Update(
+            release_record.read_record(swarm), requests.read()
+        )
         by_service = {}
         for model in self.models.values():
-            for spec in model.services.values():
-                by_service[spec["Name"]] = secret_values.hide(
-                    mounts.extract(spec), model.outputs
+            for key, spec in model.services.items():
+                partial = postgres_images.extract(
+                    model, key, update, copies_images=copies_images
                 )
+                by_service[spec["Name"]] = secret_values.hide(partial, model.outputs)
         return by_service
 
     def check_fit(self, network: options.NetworkOptions) -> None:

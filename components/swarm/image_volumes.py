@@ -134,6 +134,12 @@ def may_be_anonymous(service: str, path: str) -> bool:
     return path in _read_record("anonymous").get(service, [path])
 
 
+def is_new(image: str) -> bool:
+    """True if the previous state records images, but not this image reference."""
+    recorded = _read_record("images")
+    return bool(recorded) and _hash(image) not in recorded
+
+
 def _read_record(part: str) -> dict[str, Any]:
     merged: dict[str, Any] = {}
     for state in last_update.list_states(_STACK):

@@ -39,6 +39,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 from azure_swarm.providers.swarm.types import objects
 from azure_swarm.providers.swarm.volumes import (
     data_loss,
+    postgres_files,
     service_data,
     snapshots,
 )
@@ -467,6 +468,8 @@ class Service(kit.ResourceType):
         starts_tasks = not live or changes.restarts_tasks(spec, live)
         if starts_tasks:
             await placement.refuse_foreign(client, inputs["name"], inputs["spec"])
+            login = inputs.get("registryAuth")
+            await postgres_files.check(client, inputs["name"], spec, login)
         disk_id = inputs.get("snapshotDiskId", inputs.get("diskId") if live else None)
         if disk_id and (starts_tasks or await _may_start_tasks(client, service)):
             await self._precaution.take(context, disk_id)

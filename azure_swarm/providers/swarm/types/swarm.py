@@ -20,7 +20,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClientSource,
 )
 from azure_swarm.providers.swarm.types import ingress
-from azure_swarm.providers.swarm.volumes import mount_changes, node_data
+from azure_swarm.providers.swarm.volumes import mount_changes, node_data, postgres_files
 
 _HISTORY = 5
 _HOUR = 3_600 * 10**9
@@ -163,6 +163,8 @@ class Swarm(kit.ResourceType):
         a node whose VM no longer exists. A lost quorum is also reported. So are hosts that
         a failed `up` should have deleted, and changed mounts, so that they are checked for
         data loss.
+
+        Raises a `ResourceError` if a PostgreSQL image cannot use its service's files.
         """
 
         async def changes_mounts(client: SwarmClient) -> bool:
@@ -201,6 +203,8 @@ class Swarm(kit.ResourceType):
             return bool(await unlocking.find_locked(client, book))
 
         found = await self._client.try_read(needs_repair)
+        if found is not None:
+            await self._client.try_read(postgres_files.check_plan)
         client = self._client.find()
         lost_quorum = found is None and client is not None and client.lacks_leader
         if found or lost_quorum:

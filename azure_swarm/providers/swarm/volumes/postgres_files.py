@@ -30,15 +30,20 @@ async def check_plan(client: SwarmClient) -> None:
 
 
 async def check(
-    client: SwarmClient, name: str, spec: ApiObject, login: Any = None
+    client: SwarmClient, name: str, spec: ApiObject, login: Any = None, staged: str = ""
 ) -> None:
-    """Raise a `ResourceError` if a service's new spec starts PostgreSQL on unusable files."""
+    """Raise a `ResourceError` if a service's new spec starts PostgreSQL on unusable files.
+
+    `staged` names a volume whose files a restore has fetched, but not yet swapped in.
+    """
     if not postgres.may_serve(spec):
         return
     facts = await copies.read_swarm(client)
     live = facts.find_service(name) or {}
+    if _is_unchanged(live, spec) and not staged:
+        return
     hosts = facts.list_used(live) if live else []
-    if _is_unchanged(live, spec) or facts.silent & {*hosts, *facts.disk_hosts}:
+    if facts.silent & {*hosts, *facts.disk_hosts}:
         return
     config = await asyncio.to_thread(image_configs.read, Service(spec).image, login)
     server = postgres.find_server(spec, config or {})
@@ -46,9 +51,10 @@ async def check(
         return
 
     with contextlib.suppress(HostUnreachable):
-        versions = await _read_versions(client, facts, hosts, spec)
+        versions = await _read_versions(client, facts, hosts, spec, staged)
+        current = await _read_versions(client, facts, hosts, live, staged)
         # `up` copies a path's files to its new volume, unless they may be lost.
-        for path, version in (await _read_versions(client, facts, hosts, live)).items():
+        for path, version in current.items():
             source = mounts.locate(live, path).data
             is_dropped = data_loss.is_allowed(source, client.options.allow_data_loss)
             if not is_dropped and not homes.is_ephemeral(spec, path):
@@ -73,6 +79,7 @@ async def _read_versions(
     facts: copies.Facts,
     hosts: Collection[str],
     spec: ApiObject,
+    staged: str,
 ) -> dict[str, str]:
     """Return the `PG_VERSION` of each folder in a service's mounts, by container path."""
     versions = {}
@@ -81,7 +88,8 @@ async def _read_versions(
         if location.kind not in (homes.Kind.DISK, homes.Kind.HOST):
             continue
         is_on_disk = location.kind is homes.Kind.DISK
-        root = f"{disk.FOLDER}/{location.data}" if is_on_disk else location.data
+        name = f".{staged}" if location.data == staged else location.data
+        root = f"{disk.FOLDER}/{name}" if is_on_disk else name
         for host in facts.disk_hosts if is_on_disk else hosts:
             found = await HostDisk(client, host).read_postgres(root, location.subpath)
             for folder, version in found.items():

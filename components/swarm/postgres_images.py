@@ -1,0 +1,52 @@
+"""Names the images of PostgreSQL services before any image is built, so `Swarm` can check them.
+
+The result depends on the previous state. An image that cannot be predicted here is checked
+just before its service changes.
+"""
+
+from typing import Any
+
+from azure_swarm import compose
+from azure_swarm.components.swarm import image_volumes, release_record
+from azure_swarm.compose import dockerfiles
+from azure_swarm.engine_api import Service, homes, mounts, postgres
+
+
+def extract(
+    model: compose.StackSpec,
+    key: str,
+    update: release_record.Update,
+    *,
+    copies_images: bool,
+) -> dict[str, Any]:
+    """Return a service's `mounts.extract`, plus its image and `PGDATA` if they need a check."""
+    spec = model.services[key]
+    partial = mounts.extract(spec)
+    is_kept = update.keeps_images or spec["Name"] in update.record.holds
+    if is_kept or not postgres.may_serve(spec) or _awaits_writer(model, key):
+        return partial
+
+    image = Service(spec).image
+    if build := model.builds.get(model.built_by.get(key, key)):
+        is_promoted = update.record.promotion or update.request.promotion
+        image = "" if copies_images or is_promoted else _find_new_base(build)
+    added = {"Image": image, "Env": postgres.list_overrides(spec)}
+    service = Service(partial)
+    return service.copy_with("ContainerSpec", {**service.container, **added})
+
+
+def _awaits_writer(model: compose.StackSpec, key: str) -> bool:
+    """True if a service depends on another writer of its files, which may upgrade them."""
+    own = set(homes.list_written(model.services[key]))
+    earlier = [model.services[name] for name in model.depends_on.get(key, ())]
+    return any(own.intersection(homes.list_written(spec)) for spec in earlier)
+
+
+def _find_new_base(build: compose.Build) -> str:
+    """Return a build's base image if it is new and alone decides how the server starts."""
+    stage = dockerfiles.read_stage(build)
+    overrides = "ENTRYPOINT" in stage.launchers or "PGDATA" in stage.variables
+    if overrides or not postgres.starts_server([stage.command or "postgres"]):
+        return ""
+    # An unchanged build is not repeated when its base image's tag moves.
+    return stage.base if image_volumes.is_new(stage.base) else ""
