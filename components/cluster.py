@@ -244,6 +244,11 @@ class Cluster:
 
         # Validate as much as possible before the first resource is declared.
         self._check_engine(name)
+        volume_disk.refuse_empty_replacement(
+            self._disk_name,
+            args.get("storage_source", ""),
+            args.get("allow_data_loss", ()),
+        )
         _ = self._host_options.cloud_config  # Reads and checks the user's file.
         self._baseline = requirements.find_baseline(self._swarm_name, args)
         paths = self._choose_applications()

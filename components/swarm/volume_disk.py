@@ -1,6 +1,7 @@
 """Declares the data disk, where volumes outlive their host, and selects the services using it."""
 
 import dataclasses
+import json
 from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, NotRequired, TypedDict
 
@@ -42,7 +43,7 @@ def plan_disk(
     host has the `storage` label, the first host is labelled. However, if there is no disk
     yet and services already run with host-local volumes, the user must choose the host.
     """
-    exists = bool(present.find_disk_gib(name))
+    exists = bool(present.find_disk_gib(name) or _list_lost(name))
     is_chosen = any(homes.STORAGE_LABEL in host.labels for host in hosts)
     if is_chosen or (storage.has_used_hosts(models) and not exists):
         return hosts, put_on_disk(models, hosts)
@@ -50,6 +51,32 @@ def plan_disk(
     labelled = [_add_label(hosts[0], homes.STORAGE_LABEL), *hosts[1:]]
     on_disk = put_on_disk(models, labelled)
     return labelled if on_disk or exists else hosts, on_disk
+
+
+def refuse_empty_replacement(name: str, source: str, allowed: Sequence[str]) -> None:
+    """Raise a `ComponentError` if an empty disk would replace a deleted disk without consent."""
+    lost = _list_lost(name)
+    if not source and not set(lost).issubset(allowed):
+        raise inputs.ComponentError(
+            "The data disk has been deleted. To recreate it from a backup, set the "
+            f"{wording.spell('storageSource')} that '{env_values.make_hints().make('backups')}' "
+            f"prints. To start with empty volumes, set {wording.spell('allowDataLoss')} to "
+            f"{json.dumps(lost)} for one update."
+        )
+
+
+def _list_lost(name: str) -> list[str]:
+    """List the volumes of a data disk that a refresh has removed from the previous state."""
+    return [] if present.find_disk_gib(name) else _list_stored(name)
+
+
+def _find_attachment(name: str) -> Mapping[str, Any]:
+    return last_update.find("swarm:index:AttachedDisk", f"{name}-place")
+
+
+def _list_stored(name: str) -> list[str]:
+    """List the data disk's volumes in the previous state."""
+    return sorted(disk.collect_volumes(_find_attachment(name).get("services", {})))
 
 
 def label_host(hosts: Sequence[plans.HostPlan]) -> list[plans.HostPlan]:
@@ -170,7 +197,8 @@ class VolumeDisk(pulumi.ComponentResource):
     `up` and `destroy` never delete it directly. It is deleted with its resource group.
     If the previous state contains the disk, it keeps its type and does not shrink, and
     services wait for its snapshot. An update does not return the disk to a host that
-    `recover` has moved it away from.
+    `recover` has moved it away from. If the disk was deleted outside Pulumi, its replacement
+    needs a `source`, or the cluster's `allow_data_loss` for each of its volumes.
     """
 
     resource_id: pulumi.Output[str]
@@ -195,18 +223,18 @@ class VolumeDisk(pulumi.ComponentResource):
                 )
                 checks.require("size_gib", args["size_gib"], expected)
         former_hosts = failover.list_former_hosts(name, args["host"].host_name)
+        allowed = args["cluster"].allow_data_loss
+        creation = _choose_creation(name, args.get("source", ""), allowed)
         facts = {"sizeGib": args["size_gib"]}
         super().__init__("azure-swarm:components:VolumeDisk", name, facts, opts)
 
-        # Azure does not shrink a disk.
-        size_gib = max(args["size_gib"], present_gib)
+        previous = _find_attachment(name)
+        # Azure does not shrink a disk, or the copy of a deleted disk's backup.
+        size_gib = max(args["size_gib"], present_gib or int(previous.get("sizeGib", 0)))
         place = args["network"].place
         disk_type = args.get("disk_type", "StandardSSD_LRS")
         if args.get("zone_redundant"):
             disk_type = _ZONE_REDUNDANT[disk_type]
-        creation = {"create_option": "Empty"}
-        if args.get("source"):
-            creation = {"create_option": "Copy", "source_resource_id": args["source"]}
         fixed = ["sku", "zones", "creationData"]
         on_azure = resources.make_options(self, ignore_changes=fixed)
         on_azure.retain_on_delete = True
@@ -254,12 +282,26 @@ class VolumeDisk(pulumi.ComponentResource):
         self.place = sdk.AttachedDisk(f"{name}-place", place_args, on_swarm)
         cluster.disk = self.place
         cluster.disk_id = managed.id
-        previous = last_update.find("swarm:index:AttachedDisk", f"{name}-place")
         if "diskId" in previous:
             disk_id = _wait_for_disk(managed, previous["diskId"])
             cluster.snapshot_disk_id = pulumi.Output.from_input(disk_id)
             _warn_of_kept_type(name, previous["diskId"], disk_type, host.host_name)
         self.register_outputs({"diskId": managed.id})
+
+
+def _choose_creation(name: str, source: str, allowed: Sequence[str]) -> dict[str, str]:
+    """Return the `creationData` that Azure uses if it has to create the data disk."""
+    refuse_empty_replacement(name, source, allowed)
+    if source:
+        if _list_lost(name):
+            pulumi.warn(f"The deleted data disk is replaced with a copy of {source}.")
+        return {"create_option": "Copy", "source_resource_id": source}
+    if set(_list_stored(name)).issubset(allowed):
+        return {"create_option": "Empty"}
+    # Pulumi ignores this value while the disk exists. If `pulumi up --refresh` finds the disk
+    # deleted, Azure rejects this copy instead of creating an empty disk.
+    disk_id = _find_attachment(name)["diskId"]
+    return {"create_option": "Copy", "source_resource_id": disk_id}
 
 
 def _warn_of_kept_type(name: str, disk_id: str, wanted: str, host: str) -> None:

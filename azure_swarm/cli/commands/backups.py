@@ -36,9 +36,11 @@ def run(stack: Stack, as_json: bool) -> int:
 
     found = operate.run(list_backups())
     backups.show(stack, found, as_json)
-    if found and place is None and not as_json:
+    # The snapshots of updates are deleted with the environment.
+    newest = next((backup for backup in found if not backup.is_of_update), None)
+    if newest and not as_json:
         print(
-            "\nTo create a new environment from the newest backup, give it "
-            f"{wording.spell('this setting')}:\n{wording.spell('storageSource')}: {found[0].id}"
+            "\nTo create a new environment or data disk from the newest backup, give it "
+            f"{wording.spell('this setting')}:\n{wording.spell('storageSource')}: {newest.id}"
         )
     return 0

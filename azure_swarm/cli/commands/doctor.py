@@ -6,7 +6,7 @@ import json
 from azure_swarm import operate, wording
 from azure_swarm.cli import declarations
 from azure_swarm.operate import messages, terminal
-from azure_swarm.operate.azure import admission
+from azure_swarm.operate.azure import admission, backups
 from azure_swarm.operate.deployment import preflight
 from azure_swarm.operate.health import (
     doctor,
@@ -53,6 +53,13 @@ def run(stack: Stack, as_json: bool = False) -> int:
     last_backup.warn_of_newer_volumes(stack, backup)
 
     findings = doctor.examine(observation)
+    try:
+        backups.refuse_deleted_disk(stack)
+    except kit.ResourceError as error:
+        refresh = stack.hints.make("refresh", FORCE=True)
+        findings.insert(
+            0, messages.Finding("The volumes are lost.", str(error), refresh)
+        )
     for rule in admission.sweep(stack):
         what = (
             f"A temporary firewall rule allows {rule.address}, in addition to "

@@ -11,7 +11,7 @@ from azure_swarm.operate import messages
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport import resource_manager
-from azure_swarm.providers.swarm.volumes import snapshots
+from azure_swarm.providers.swarm.volumes import managed_disk, snapshots
 
 
 def require_disk(stack: Stack) -> dict[str, Any]:
@@ -28,6 +28,17 @@ def require_disk(stack: Stack) -> dict[str, Any]:
     )
 
 
+def refuse_deleted_disk(stack: Stack) -> None:
+    """Raise a `ResourceError` if Azure confirms that the stack's data disk has been deleted."""
+
+    async def ask(disk_id: str) -> None:
+        async with stack.cloud.open_manager() as azure:
+            await managed_disk.require_data_disk(azure, disk_id)
+
+    if place := state.find_disk(stack.export):
+        operate.run(ask(place["diskId"]))
+
+
 async def list_all(
     azure: resource_manager.ResourceManager,
     group_id: str,
@@ -39,6 +50,15 @@ async def list_all(
         snapshots.make_schedule_group(group_id),
         group_id,
     )
+
+
+def choose(available: Sequence[snapshots.Snapshot], name: str) -> snapshots.Snapshot:
+    """Return the named snapshot. `latest` skips the snapshots that updates have taken."""
+    for snapshot in available:
+        if name == snapshot.name or (name == "latest" and not snapshot.is_of_update):
+            return snapshot
+    names = ", ".join(snapshot.name for snapshot in available) or "there are none"
+    raise operate.OptionError("FROM", f"one of the backups ({names})", name)
 
 
 def is_before_volume(stack: Stack, backup: snapshots.Snapshot, volume: str) -> bool:

@@ -11,8 +11,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
 )
-from azure_swarm.providers.swarm.volumes import snapshots
-from azure_swarm.providers.swarm.volumes.disk_move import DiskMove
+from azure_swarm.providers.swarm.volumes import disk_move, managed_disk, snapshots
 
 
 class AttachedDisk(kit.ResourceType):
@@ -87,7 +86,8 @@ class AttachedDisk(kit.ResourceType):
         precaution: snapshots.Precaution,
     ) -> None:
         self._client = client
-        self._make_move = functools.partial(DiskMove, azure)
+        self._azure = azure
+        self._make_move = functools.partial(disk_move.DiskMove, azure)
         self._precaution = precaution
 
     def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
@@ -107,11 +107,11 @@ class AttachedDisk(kit.ResourceType):
     ) -> dict[str, kit.Change]:
         """Report a change if the data disk is not on its host, or services are waiting for it.
 
-        This happens if a run was killed, the VM was recreated, or somebody detached the
-        disk.
+        This happens if a run was killed, the VM was recreated, or somebody detached or
+        deleted the disk.
         """
 
-        async def read(client: SwarmClient) -> bool:
+        async def read(client: SwarmClient) -> bool | None:
             move = self._make_move(client, context, inputs, state)
             try:
                 return await move.is_complete()
@@ -119,11 +119,13 @@ class AttachedDisk(kit.ResourceType):
                 context.warn(
                     f"Could not ask Azure which VM the data disk is attached to. {error}"
                 )
-                return True
+                return None
 
-        if await self._client.try_read(read) is False:
-            return {"host": kit.Change(kit.ChangeKind.UPDATE)}
-        return {}
+        is_complete = await self._client.try_read(read)
+        if is_complete is None:
+            data_disk = managed_disk.ManagedDisk(self._azure, state["diskId"])
+            is_complete = not await data_disk.is_deleted()
+        return {} if is_complete else {"host": kit.Change(kit.ChangeKind.UPDATE)}
 
     async def preview_create(self, context: kit.Context, inputs: Plain) -> Plain:
         """Report which services will stop while the data disk is set up.
@@ -145,10 +147,13 @@ class AttachedDisk(kit.ResourceType):
         inputs: Plain,
     ) -> Plain:
         """Report which services will stop, and fail if the volumes do not fit on the data disk."""
+        await managed_disk.require_data_disk(self._azure, state["diskId"])
         self._warn_of_new_names(context, state, inputs)
-        await self._client.try_read(
+        plan = await self._client.try_read(
             lambda client: self._make_move(client, context, inputs, state).announce()
         )
+        if plan is None and inputs["host"] != state["host"]:
+            context.warn(disk_move.describe_force(state["host"]))
         return self.predict_update(state, inputs)
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
@@ -176,6 +181,7 @@ class AttachedDisk(kit.ResourceType):
         inputs: Plain,
     ) -> Plain:
         """Move the data disk to the desired host, and copy any added volumes to the disk."""
+        await managed_disk.require_data_disk(self._azure, state["diskId"])
         self._warn_of_new_names(context, state, inputs)
         move = self._make_move(self._client.get(), context, inputs, state)
         await move.perform(self._precaution)

@@ -40,7 +40,7 @@ _USABLE = 0.95
 
 
 @dataclasses.dataclass(frozen=True)
-class _Plan:
+class Plan:
     """The plan for a disk move: services to stop, volumes to copy and hosts to attach it to."""
 
     stopping: Sequence[ApiObject]
@@ -51,6 +51,8 @@ class _Plan:
     """The hosts that the data disk is attached to in turn. It stays on the last host."""
     transfers: Sequence[mount_changes.Transfer]
     """The container paths whose files are copied to a new volume."""
+    seized: str
+    """The unreachable host that the data disk is taken from; empty if there is none."""
 
     @property
     def anonymous(self) -> list[anonymous_volumes.Volume]:
@@ -111,12 +113,14 @@ class DiskMove:
         machine_id = await self._disk.find_machine()
         return machine_id.lower() == self._make_machine_id(self._host).lower()
 
-    async def announce(self) -> None:
-        """Report which services the disk move will stop.
+    async def announce(self) -> Plan:
+        """Report which services and hosts the disk move will stop, and return its plan.
 
         Raises a `ResourceError` if the move cannot succeed.
         """
-        plan = await self._plan()
+        plan = await self.plan()
+        if plan.seized:
+            self._context.warn(describe_force(plan.seized))
         users = await self._read_users()
         for transfer in plan.transfers:
             self._context.warn(transfer.describe())
@@ -141,13 +145,14 @@ class DiskMove:
                 "These services stop before another service takes over their volume: "
                 f"{disk_services.name(replaced)}."
             )
+        return plan
 
     async def perform(self, precaution: snapshots.Precaution) -> None:
         """Move the data disk to the target host, and copy host-local volumes to it.
 
         The affected services are stopped first and restarted afterwards.
         """
-        plan = await self._plan()
+        plan = await self.plan()
         specs = [service["Spec"] for service in plan.stopping]
         auths = self._inputs.get("registryAuths", ())
         await disk_services.pull(self._client, self._context, self._host, specs, auths)
@@ -161,7 +166,7 @@ class DiskMove:
             # request. This avoids downtime for the attachment, or for a conflict with the
             # data found on the disk.
             await self._bring(plan.route[0])
-            plan = await self._plan()
+            plan = await self.plan()
         await self._stop(plan)
         if any(map(homes.list_off_disk, specs)):
             late = _choose_sources(await self._gather(), self._volumes)
@@ -207,7 +212,7 @@ class DiskMove:
                 )
             raise failure
 
-    async def _stop(self, plan: _Plan) -> None:
+    async def _stop(self, plan: Plan) -> None:
         """Pause the plan's services, unless a concurrent update takes them off the data disk."""
         data = self._volumes | {transfer.old.data for transfer in plan.transfers}
 
@@ -221,12 +226,13 @@ class DiskMove:
             self._client, self._context, plan.stopping, is_affected, plan.anonymous
         )
 
-    async def _plan(self) -> _Plan:
+    async def plan(self) -> Plan:
         """Plan the disk move from the current state of the swarm, the hosts and Azure.
 
         Raises a `ResourceError` now if a step would fail after services have stopped.
         """
         facts = await self._gather()
+        owner = await self._require_owner(facts)
         transfers = await self._check(facts, self._context.warn)
         copied = _choose_sources(facts, self._volumes)
         sources = {*copied.values(), *(transfer.host for transfer in transfers)}
@@ -254,7 +260,8 @@ class DiskMove:
         await self._refuse_full_disk(facts, copied, transfers)
         if moves or copied:
             await self._refuse_strangers(facts, users.list_all(), route)
-        plan = _Plan(stopping, copied, route, transfers)
+        is_kept = host_names.matches_any(owner, {self._host, *facts.answering})
+        plan = Plan(stopping, copied, route, transfers, "" if is_kept else owner)
         await disk_services.check_stop(
             self._client, stopping, data_loss.ignore, plan.anonymous
         )
@@ -378,18 +385,22 @@ class DiskMove:
         group = snapshots.get_group(self._inputs["diskId"])
         return f"{group}/providers/Microsoft.Compute/virtualMachines/{host}"
 
-    async def _release(self, machine_id: str) -> None:
-        """Unmount the data disk and detach it from a VM.
+    async def _require_owner(self, facts: copies.Facts) -> str:
+        """Return the host that has the data disk; empty if the disk is unattached or new.
 
-        An unresponsive VM is stopped first, because it could still write to the disk.
+        Raises a `ResourceError` if the disk is attached to a VM outside the swarm.
         """
+        if self._inputs["diskId"] is kit.UNKNOWN:
+            return ""
+        machine_id = await self._disk.find_machine()
         host = machine_id.rpartition("/")[2]
-        nodes = await self._client.request("GET", "/nodes")
+        if not host or self._inputs.get("machineId") is kit.UNKNOWN:
+            return host
         # Another stack's hosts may have the same names, so check the resource group. The
         # swarm may have removed an unresponsive host and list only its replacement, so
         # ignore the generation.
         is_in_group = machine_id.lower() == self._make_machine_id(host).lower()
-        known = [*map(read_hostname, nodes), self._state.get("host", "")]
+        known = [*facts.answering, *facts.silent, self._state.get("host", "")]
         logical_names = map(host_names.strip_generation, known)
         logical_name = host_names.strip_generation(host)
         is_ours = host_names.matches_any(logical_name, logical_names)
@@ -398,7 +409,14 @@ class DiskMove:
                 "The data disk must be detached, or attached to a host of the swarm, "
                 f"but it is attached to {machine_id}."
             )
+        return host
 
+    async def _release(self, machine_id: str) -> None:
+        """Unmount the data disk and detach it from a VM.
+
+        An unresponsive VM is stopped first, because it could still write to the disk.
+        """
+        host = machine_id.rpartition("/")[2]
         try:
             await self._unmount(host)
         except HostUnreachable:
@@ -406,7 +424,9 @@ class DiskMove:
             if any(constraints.is_ready(node) for node in _list_named(nodes, host)):
                 raise
             self._context.progress(f"stopping {host}, which does not respond")
-            if not self._may_force:
+            if self._may_force:
+                self._context.warn(describe_force(host))
+            else:
                 await self._disk.fence(machine_id)
             await self._disk.seize(machine_id)
         else:
@@ -493,6 +513,15 @@ class DiskMove:
             if disk.is_on(node) is not wanted:
                 alter = functools.partial(disk.set_label, wanted=wanted)
                 await self._client.change(f"/nodes/{node['ID']}", alter)
+
+
+def describe_force(host: str) -> str:
+    """Return the warning that the data disk may be detached from a host by force."""
+    return (
+        f"If {host} does not respond, it is stopped to release the data disk. If Azure cannot "
+        "stop it within five minutes, the disk is detached by force, which affects it like a "
+        "power failure, and may lose the latest writes."
+    )
 
 
 def _list_switching(transfers: Iterable[mount_changes.Transfer]) -> set[str]:

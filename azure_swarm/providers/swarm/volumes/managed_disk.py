@@ -6,7 +6,9 @@ that is missing from the roles of older releases.
 """
 
 import asyncio
+import contextlib
 
+from azure_swarm import hints, wording
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager, waiting
 
@@ -86,6 +88,12 @@ class ManagedDisk:
     async def exists(self) -> bool:
         """True if the disk or snapshot exists on Azure."""
         return await resource_manager.ignore_gone(self.read()) is not None
+
+    async def is_deleted(self) -> bool:
+        """True only if Azure can be asked, and confirms that the disk does not exist."""
+        with contextlib.suppress(kit.ResourceError):
+            return not await self.exists()
+        return False
 
     async def delete(self) -> None:
         """Delete the disk or snapshot if it exists."""
@@ -197,6 +205,20 @@ class ManagedDisk:
         """Deallocate an unresponsive VM, so that it can no longer write to the disk."""
         path = f"{machine_id}/deallocate"
         await self._azure.send("POST", path, version=MACHINES_VERSION)
+
+
+async def require_data_disk(
+    azure: resource_manager.ResourceManager, disk_id: str
+) -> None:
+    """Raise a `ResourceError` with the recovery steps if the data disk has been deleted."""
+    if await ManagedDisk(azure, disk_id).is_deleted():
+        commands = hints.current()
+        raise kit.ResourceError(
+            "The data disk has been deleted. To recreate it from a backup, check out the "
+            f"deployed commit, run '{commands.make('refresh', FORCE=True)}', set the "
+            f"{wording.spell('storageSource')} that '{commands.make('backups')}' prints, "
+            f"and run '{commands.make('up')}'."
+        )
 
 
 def get_place(disk: kit.Plain) -> kit.Plain:

@@ -702,3 +702,4 @@ def test_the_disk_is_not_taken_from_a_machine_that_is_not_ours(world, store, mac
         world.bring("worker-1")
 
     assert world.machine == machine
+    assert world.list_running() == ["store@worker-0"]
