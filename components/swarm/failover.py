@@ -30,9 +30,9 @@ def follow(disk_name: str, hosts: Sequence[plans.HostPlan]) -> list[plans.HostPl
         return list(hosts)
 
     pulumi.warn(
-        f"The data disk stays on {current}, because a recovery moved it away from "
-        f"{configured}. Make {current} the {wording.spell('storageHost')} to end this "
-        f"warning, or move the disk back with '{_make_command(configured)}'."
+        f"A recovery assigned the data disk to {current} instead of {configured}. "
+        f"Make {current} the {wording.spell('storageHost')} to end this warning, "
+        f"or return to {configured} with '{_make_command(configured)}'."
     )
     return [
         dataclasses.replace(
@@ -53,8 +53,8 @@ def list_former_hosts(disk_name: str, host: str) -> list[str]:
     wanted = host_names.strip_generation(host)
     if wanted in former:
         raise inputs.ComponentError(
-            f"A recovery moved the data disk from {wanted} to {current}, and an update does "
-            f"not move it back. Keep {current} as the storage host, or first run "
+            f"A recovery assigned the data disk to {current} instead of {wanted}, and an update "
+            f"does not undo that. Keep {current} as the storage host, or first run "
             f"'{_make_command(wanted)}'."
         )
     return former if wanted == current else []

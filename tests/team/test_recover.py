@@ -75,7 +75,7 @@ def test_a_failover_needs_consent_to_force_and_outlasts_pulumi_up(lab, monkeypat
     team.bob.must("recover --yes")
     update = team.ada.pulumi("up -s dev --yes --skip-preview --expect-no-changes")
     assert update.code == 0, update.text
-    assert "The data disk stays on manager-1" in update.text
+    assert "A recovery assigned the data disk to manager-1" in update.text
     assert team.hosts.stopped == set()
     team.require_database_on("manager-1")
 
@@ -232,14 +232,14 @@ def test_only_recover_moves_the_disk_back(team):
     assert team.hosts.operations == []
     stale = team.ada.clone("eve")
     team.ada.set("dev", storageHost="manager-1")
-    assert "The data disk stays" not in team.ada.must("up --yes").text
+    assert "A recovery assigned" not in team.ada.must("up --yes").text
 
     warned = stale.must("up --yes")
     team.require_database_on("manager-1")
 
     team.follow(warned, "recover")
     team.require_database_on("manager-0")
-    assert "The data disk stays" not in stale.must("up --yes").text
+    assert "A recovery assigned" not in stale.must("up --yes").text
 
 
 @pytest.mark.long

@@ -6,6 +6,7 @@ from azure_swarm import operate, wording
 from azure_swarm.boot import host_names
 from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
+from azure_swarm.operate.azure import backups
 from azure_swarm.operate.deployment import failover, runs
 from azure_swarm.operate.health import deployed
 from azure_swarm.operate.hosts import outage, recovery
@@ -36,7 +37,8 @@ def run(stack: Stack, host: str = "", to: str = "", force_detach: bool = False) 
 
     try:
         survey, revived = _revive_hosts(stack, named, target)
-        _require_quorum(stack, survey, revived)
+        _require_majority(stack, survey)
+        _wait_for_swarm(stack, revived)
         has_moved = _move_disk(stack, survey, target, may_force=force_detach)
     except _Declined:
         return 1
@@ -104,6 +106,11 @@ def _revive_hosts(
         if not names:
             return survey, [name for name in tried if name not in survey.down]
 
+        if target and _has_majority(stack, survey):
+            # Refuse the move before any host starts.
+            _wait_for_swarm(stack, [])
+            failover.Failover(stack, survey, names).plan(target)
+
         steps = [_describe_restart(name, survey.down[name]) for name in names]
         if storage_host in names:
             steps.append(
@@ -120,19 +127,25 @@ def _describe_restart(host: str, condition: outage.Condition) -> str:
     return f"{verb} {host}, which {condition}."
 
 
-def _require_quorum(
-    stack: Stack, survey: outage.Survey, revived: Collection[str]
-) -> None:
-    """Wait until the managers have a leader, or raise a `ToolError` if they cannot elect one."""
-    swarm = stack.swarm
-    missing = [name for name in swarm.managers if name in survey.down]
-    if survey.is_cut_off or 2 * len(missing) >= len(swarm.managers):
+def _has_majority(stack: Stack, survey: outage.Survey) -> bool:
+    """True if more than half of the managers respond."""
+    missing = [name for name in stack.swarm.managers if name in survey.down]
+    return not survey.is_cut_off and 2 * len(missing) < len(stack.swarm.managers)
+
+
+def _require_majority(stack: Stack, survey: outage.Survey) -> None:
+    """Raise an error with the next steps if the managers cannot elect a leader."""
+    if not _has_majority(stack, survey):
+        backups.refuse_deleted_disk(stack)
         problem = "cannot be reached" if survey.is_cut_off else "has no quorum"
         lines = [f"The swarm {problem}.", *_advise(stack, survey)]
         raise operate.ToolError("\n".join(lines))
 
+
+def _wait_for_swarm(stack: Stack, revived: Collection[str]) -> None:
+    """Wait until the managers have a leader, and the revived hosts are back in the swarm."""
     managers = recovery.Managers(stack)
-    nodes = [name for name in revived if name in swarm.nodes]
+    nodes = [name for name in revived if name in stack.swarm.nodes]
 
     async def wait(hosts: Hosts) -> None:
         await managers.await_leader(hosts, _RETURN_SECONDS)
@@ -161,6 +174,8 @@ def _move_disk(
     try:
         move.perform(plan, may_force=may_force)
     except managed_disk.UnconfirmedStop as error:
+        if may_force:
+            raise
         command = stack.hints.make(
             "recover", TO=host_names.strip_generation(plan.target), FORCE_DETACH=True
         )

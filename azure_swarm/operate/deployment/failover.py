@@ -1,7 +1,8 @@
 """Moves the data disk to a healthy host from the Pulumi state alone (docs/adr/recovery.md).
 
-The order makes an interruption harmless: the old host is stopped, the state names the new
-host, and only then does the disk move, by the same steps as in `up`.
+Every check runs before the first change. The order makes an interruption harmless: the old
+host is stopped, the state names the new host, and only then does the disk move, by the same
+steps as in `up`.
 """
 
 import contextlib
@@ -61,6 +62,8 @@ class Plan:
 
     def describe(self) -> list[str]:
         """Return the steps of the move as sentences."""
+        if self.owner == self.target:
+            return [f"Keep the data disk on {self.target}, and run its services there."]
         steps = []
         if self.must_stop_owner:
             steps.append(
@@ -69,7 +72,7 @@ class Plan:
         elif self.owner and self.services:
             names = ", ".join(self.services)
             steps.append(f"Stop {names}, with downtime until the disk has moved.")
-        origin = f" from {self.owner}" if self.owner not in ("", self.target) else ""
+        origin = f" from {self.owner}" if self.owner else ""
         steps.append(f"Move the data disk{origin} to {self.target}.")
         if self.services:
             steps.append(f"Start {', '.join(self.services)} on {self.target}.")
@@ -77,18 +80,22 @@ class Plan:
 
 
 class Failover:
-    """Plans and performs the move of one cluster's data disk."""
+    """Plans and performs the move of one cluster's data disk.
 
-    def __init__(self, stack: Stack, survey: outage.Survey) -> None:
+    A plan assumes that the `starting` hosts come back.
+    """
+
+    def __init__(
+        self, stack: Stack, survey: outage.Survey, starting: Sequence[str] = ()
+    ) -> None:
         self._stack = stack
         self._down = survey.down
+        self._starting = starting
         self._machines = state.list_machines(stack.export)
         self._zones = {node["name"]: node["zone"] for node in stack.outputs["nodes"]}
         # The cache prints each line of progress once, although polling loops repeat it.
-        progress = functools.cache(terminal.log)
-        self._context = kit.Context(
-            "recover", "", 0, progress, terminal.log, terminal.log
-        )
+        log = functools.cache(terminal.log)
+        self._context = kit.Context("recover", "", 0, log, log, log)
 
     @property
     def _attachment(self) -> dict[str, Any]:
@@ -98,7 +105,7 @@ class Failover:
         """Return the necessary move, or None if the disk is in place on a healthy host.
 
         `wanted` is the host that the user has chosen, or empty. Raise a `ToolError` if no
-        host can take the disk, and a `ResourceError` if the move would lose data.
+        host can take the disk, and a `ResourceError` if the move would fail or lose data.
         """
         return self._stack.connect(functools.partial(self._plan, wanted))
 
@@ -111,8 +118,9 @@ class Failover:
         target = wanted or (current if is_healthy else "")
 
         async with self._open(hosts) as (azure, client):
+            await managed_disk.require_data_disk(azure, self._attachment["diskId"])
             is_settled = not storage_state.find_abandoned_host(self._stack.swarm)
-            move = self._make_move(azure, client, may_force=False)
+            move = self._make_move(azure, client, current, may_force=False)
             if target == current and is_settled and await move.is_complete():
                 return None
 
@@ -120,11 +128,22 @@ class Failover:
             facts = await copies.read_swarm(client)
             users = [item for item in facts.services if disk.follows(item["Spec"])]
             target = await self._choose(data_disk, facts, users, target)
-            await self._refuse_data_loss(client, target)
 
             owner = (await data_disk.find_machine()).lower()
             names = {id_.lower(): name for name, id_ in self._machines.items()}
             owner_name = names.get(owner, "")
+            try:
+                await self._refuse_data_loss(client, target)
+                await self._make_move(azure, client, target, may_force=False).plan()
+            except kit.ResourceError:
+                if owner_name not in ("", target):
+                    logical_name = host_names.strip_generation(owner_name)
+                    command = self._stack.hints.make("recover", TO=logical_name)
+                    terminal.log(
+                        f"The data disk is still on {owner_name}. "
+                        f"To run its services there instead, run '{command}'."
+                    )
+                raise
             running = await disk_services.list_unfinished(client, users)
         services = [Service(item).name for item in running]
         return Plan(target, owner_name, owner_name in self._down, services)
@@ -146,7 +165,9 @@ class Failover:
         obstacles = []
         for host in [wanted] if wanted else swarm.nodes:
             node = _find_node(facts.nodes, host)
-            if host in self._down:
+            if node and host in self._starting:
+                node = {**node, "Status": {"State": "ready"}}
+            if host in self._down and host not in self._starting:
                 obstacles.append(f"{host} {self._down[host]}.")
             elif node is None or not constraints.takes_tasks(node):
                 obstacles.append(f"{host} is drained, or is not ready in the swarm.")
@@ -181,7 +202,11 @@ class Failover:
         allows a forced detach.
         """
         stack = self._stack
-        if plan.must_stop_owner and not may_force:
+        # Force does not help while the managers hear from the host, and leave its tasks there.
+        may_serve = self._down.get(plan.owner) is outage.Condition.UNCERTAIN
+        if plan.must_stop_owner and (may_serve or not may_force):
+            # If another run holds the state's lock, this write fails before the host stops.
+            stack.replace_state(stack.whole_export, repairs.mark_interruption(stack))
             terminal.log(f"Stopping {plan.owner}.")
             stack.connect(functools.partial(self._stop, plan.owner))
 
@@ -202,7 +227,7 @@ class Failover:
                     await _wait_until_down(client, plan.owner)
                 if has_label:
                     await _move_storage_label(client, plan.target)
-                mover = self._make_move(azure, client, may_force=may_force)
+                mover = self._make_move(azure, client, plan.target, may_force=may_force)
                 await mover.perform(snapshots.Precaution(azure))
 
         stack.connect(move)
@@ -226,12 +251,14 @@ class Failover:
         self,
         azure: resource_manager.ResourceManager,
         client: SwarmClient,
+        host: str,
         *,
         may_force: bool,
     ) -> disk_move.DiskMove:
-        inputs = self._attachment
+        before = self._attachment
+        inputs = before | {"host": host, "zone": self._zones.get(host, "")}
         return disk_move.DiskMove(
-            azure, client, self._context, inputs, inputs, may_force=may_force
+            azure, client, self._context, inputs, before, may_force=may_force
         )
 
 

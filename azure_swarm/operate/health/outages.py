@@ -6,6 +6,7 @@ from azure_swarm import wording
 from azure_swarm.operate.health import causes, swarm_checks
 from azure_swarm.operate.health.observations import Host, Observation
 from azure_swarm.operate.messages import Finding
+from azure_swarm.operate.stack import storage_state
 
 _READ_ERRORS = "sudo journalctl --priority err --lines 20 --no-pager"
 _BLOCKED = (
@@ -25,7 +26,12 @@ def explain_stopped(observation: Observation) -> Finding:
     if observation.is_asleep:
         return Finding(what, why, commands.make("wake"), explains=explains)
 
-    why += f" This command starts it.{_describe_recovery(observation, names)}"
+    if storage_state.find_abandoned_host(observation.desired) in names:
+        why += (
+            " This command finishes an incomplete failover, or explains how to undo it."
+        )
+    else:
+        why += f" This command starts it.{_describe_recovery(observation, names)}"
     return Finding(what, why, commands.make("recover"), explains=explains)
 
 

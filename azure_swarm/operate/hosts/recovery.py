@@ -7,7 +7,15 @@ import contextlib
 from collections.abc import Collection, Sequence, Set
 
 from azure_swarm import operate
-from azure_swarm.engine_api import Service, Task, disk
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    Task,
+    constraints,
+    disk,
+    homes,
+    mounts,
+)
 from azure_swarm.engine_api.nodes import LocalState
 from azure_swarm.operate import terminal
 from azure_swarm.operate.stacks import Stack
@@ -25,7 +33,7 @@ from azure_swarm.providers.swarm.transport.hosts import (
     HostUnreachable,
 )
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-from azure_swarm.providers.swarm.volumes import disk_services
+from azure_swarm.providers.swarm.volumes import copies, disk_services
 
 _RENEWAL_SECONDS = 120.0
 
@@ -205,11 +213,34 @@ class Managers:
             ]:
                 await waiter.pause()
         except waiting.DeadlineReached as error:
+            down = (await copies.read_swarm(client)).silent
+            advice = [self._advise_on_pin(item["Spec"], down) for item in missing]
             raise operate.ToolError(
                 f"These services have no running task after {seconds:g} s: "
                 f"{disk_services.name(missing)}. Run '{self._hints.make('doctor')}' to "
-                "find the cause."
+                f"find the cause.{''.join(advice)}"
             ) from error
+
+    def _advise_on_pin(self, spec: ApiObject, down: Collection[str]) -> str:
+        """Return a paragraph about a service that is pinned to a host that is down, if it is."""
+        host = constraints.find_pin(spec)
+        if host not in down:
+            return ""
+        name = spec["Name"]
+        local = [
+            home for home in homes.list_homes(spec) if home.kind is homes.Kind.HOST
+        ]
+        paths = ",".join(home.target for home in local)
+        removals = "".join(
+            f"remove its mount at {home.target}, "
+            for home in local
+            if home.data != mounts.make_volume_name(name, home.target)
+        )
+        return (
+            f"\n{name} is pinned to {host}, which is down and stores {paths}. If those files "
+            f"are disposable, {removals}{homes.advise_ephemeral(paths)}, "
+            f"and run '{self._hints.make('up', KEEP_IMAGES=True)}'."
+        )
 
 
 async def _has_reported(client: SwarmClient, host: str, services: Set[str]) -> bool:
