@@ -143,7 +143,7 @@ def _download_backup(
             available = await backups.list_all(
                 azure, snapshots.get_group(place["diskId"])
             )
-            snapshot = _choose_backup(available, backup)
+            snapshot = backups.choose(available, backup)
             terminal.log(f"Reading {volume} from {snapshot.name}.")
             if backups.is_before_volume(stack, snapshot, volume):
                 terminal.log(
@@ -157,14 +157,3 @@ def _download_backup(
                 await transfer.download(place["host"], command)
 
     stack.connect(download)
-
-
-def _choose_backup(
-    available: Sequence[snapshots.Snapshot], name: str
-) -> snapshots.Snapshot:
-    """Return the named snapshot. `latest` skips the snapshots that updates have taken."""
-    for snapshot in available:
-        if name == snapshot.name or (name == "latest" and not snapshot.is_of_update):
-            return snapshot
-    names = ", ".join(snapshot.name for snapshot in available) or "there are none"
-    raise operate.OptionError("FROM", f"one of the backups ({names})", name)

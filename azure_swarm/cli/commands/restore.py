@@ -7,7 +7,7 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.cli import declarations
-from azure_swarm.engine_api import ApiObject, Service, disk, rollout_status
+from azure_swarm.engine_api import ApiObject, Service, automation, disk, rollout_status
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.hosts import data_guard
@@ -18,7 +18,7 @@ from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-from azure_swarm.providers.swarm.volumes import disk_services, snapshots
+from azure_swarm.providers.swarm.volumes import copies, disk_services, snapshots
 from azure_swarm.providers.swarm.volumes.host_disk import COPY_LUN, HostDisk
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 
@@ -30,14 +30,15 @@ COMMAND = declarations.COMMANDS["restore"]
 def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:
     """Copy a volume from a backup, and restart its services with the restored data."""
     place = backups.require_disk(stack)
+    volume = _require_volume(stack, place, volume, source)
     users = [name for name, volumes in place["services"].items() if volume in volumes]
-    if not users:
-        known = ", ".join(sorted(disk.collect_volumes(place["services"])))
-        raise operate.OptionError("VOLUME", f"one of {known}", volume)
     if not re.fullmatch(r"(\w[\w.-]*)?", from_volume):
         raise operate.OptionError("FROM_VOLUME", "a volume's full name", from_volume)
+    backups.refuse_deleted_disk(stack)
 
     async def restore(hosts: Hosts) -> int:
+        client = data_guard.make_client(stack, hosts)
+        host = HostDisk(client, place["host"])
         async with stack.cloud.open_manager() as azure:
             backup = None
             origin = source
@@ -59,28 +60,28 @@ def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:
                     f"The data disk is not attached to {place['host']}: "
                     f"run '{up}' first."
                 )
+            if not backup and not await host.list_places([source]):
+                raise operate.ToolError(f"The data disk has no folder '{source}'.")
+            services = await _list_services(client, users)
+            await _refuse_strangers(client, place["host"], volume, services)
+            await disk_services.check_stop(client, services, terminal.log)
 
+            taken = backup.created if backup else source.rpartition(".")[2]
+            jobs = await _describe_later_jobs(stack, client, taken)
             terminal.show(
                 f"{volume} will be restored from {origin}. "
-                f"{', '.join(users)} will stop for a moment."
+                f"{', '.join(users)} will stop for a moment.{jobs}"
             )
             if not stack.cloud.confirm("Continue?"):
                 return 1
-
-            client = data_guard.make_client(stack, hosts)
-            host = HostDisk(client, place["host"])
-            services = await _list_services(client, users)
-            # While any container still mounts the volume, Docker gives new containers
-            # the old files.
-            containers = await host.list_users([volume])
-            disk_services.refuse_strangers(containers, services, place["host"])
-            await disk_services.check_stop(client, services, terminal.log)
 
             await host.begin_restore()
             if backup:
                 await fetch(azure, host, place, volume, backup, from_volume)
             else:
                 await host.fetch_kept(volume, source)
+            # A container may have started during the copy.
+            await _refuse_strangers(client, place["host"], volume, services)
             kept = await _swap(client, host, volume, users)
             undo = stack.hints.make("restore", VOLUME=volume, FROM=kept)
             remark = ""
@@ -95,12 +96,31 @@ def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:
                 )
             except kit.ResourceError as error:
                 raise operate.ToolError(
-                    f"{error}\nVolume {volume} now contains the files of {origin}.{remark}"
+                    f"{error}\nVolume {volume} now contains the files of {origin}.{remark}{jobs}"
                 ) from error
-            print(f"Restored {volume}.{remark}")
+            print(f"Restored {volume}.{remark}{jobs}")
             return 0
 
     return stack.connect(restore)
+
+
+def _require_volume(stack: Stack, place: dict[str, Any], name: str, source: str) -> str:
+    """Return the full name of the volume on the data disk that has this full or short name."""
+    known = sorted(disk.collect_volumes(place["services"]))
+    if name in known:
+        return name
+    matches = [volume for volume in known if volume.partition("_")[2] == name]
+    if len(matches) == 1:
+        return matches[0]
+
+    error = operate.OptionError("VOLUME", f"one of {', '.join(known)}", name)
+    if matches or not name:
+        raise error
+    options = {"FROM": source} if source else {}
+    command = stack.hints.make(
+        "restore", VOLUME="NEW_NAME", FROM_VOLUME=name, **options
+    )
+    raise operate.ToolError(f"{error} If the volume was renamed, run '{command}'.")
 
 
 def _choose(
@@ -109,11 +129,7 @@ def _choose(
     """Return the snapshot named `source`, or the project's default if no name is given."""
     if not found:
         raise operate.ToolError("There is no backup to restore.")
-    chosen = next((backup for backup in found if source in ("", backup.name)), None)
-    if chosen is None:
-        names = ", ".join(backup.name for backup in found)
-        raise operate.OptionError("FROM", f"one of the backups ({names})", source)
-
+    chosen = backups.choose(found, source) if source else found[0]
     if source or not chosen.is_of_update:
         return chosen
 
@@ -137,6 +153,47 @@ def _choose(
             f"{risk} {stack.hints.option('FROM', newest.name)} is the newest backup."
         )
     return chosen
+
+
+async def _refuse_strangers(
+    client: SwarmClient, host: str, volume: str, services: Sequence[ApiObject]
+) -> None:
+    """Refuse a restore while another container mounts the volume.
+
+    Docker would continue to give new containers the old files.
+    """
+    containers = await HostDisk(client, host).list_users([volume])
+    disk_services.refuse_strangers(containers, services, host)
+
+
+async def _describe_later_jobs(stack: Stack, client: SwarmClient, since: str) -> str:
+    """Return a paragraph for each one-off job that ran or was deployed after a time in UTC."""
+    facts = await copies.read_swarm(client)
+    text = ""
+    # Swarm forgets the tasks of a removed host, so the time in the state counts too.
+    for name, deployed in state.read_service_times(stack.export).items():
+        job = facts.find_service(name)
+        if (
+            not job
+            or not facts.is_finished(job)
+            or automation.find_schedule(job["Spec"])
+        ):
+            continue
+        runs = [
+            task["CreatedAt"] for task in facts.tasks if task["ServiceID"] == job["ID"]
+        ]
+        if max(map(_make_stamp, [deployed, *runs])) > _make_stamp(since):
+            command = stack.hints.make("restart", SERVICE=name)
+            text += (
+                f"\nJob {name} is newer than the restored files, and 'up' does not repeat it. "
+                f"If it migrates this data, run '{command}' after the restore."
+            )
+    return text
+
+
+def _make_stamp(time: str) -> str:
+    """Return a time as YYYYMMDDhhmmss, which is its format in the name of a kept folder."""
+    return re.sub(r"\D", "", time)[:14]
 
 
 async def fetch(

@@ -38,10 +38,12 @@ COMMANDS = {
             "restore shop_data --from-volume shop_old",
         ],
         options=[
-            Option("--volume", "the volume, such as shop_data", is_positional=True),
+            Option(
+                "--volume", "the volume, such as shop_data or data", is_positional=True
+            ),
             Option(
                 "--from",
-                "a backup, or the folder that a restore kept; default: the newest backup",
+                "a backup, latest, or the folder that a restore kept; default: the newest backup",
                 parameter="source",
             ),
             Option(

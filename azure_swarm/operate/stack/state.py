@@ -431,6 +431,12 @@ def read_volume_times(export: _Export | None) -> dict[str, str]:
     return {}
 
 
+def read_service_times(export: _Export | None) -> dict[str, str]:
+    """Return the time in ISO 8601 at which Pulumi last changed each service."""
+    entries = list_current(export, _SERVICE)
+    return {entry["inputs"]["name"]: entry.get("modified", "") for entry in entries}
+
+
 def is_owned(export: _Export | None, resource_id: str) -> bool:
     """True if destroying the stack deletes the Azure resource with this id."""
     return any(
