@@ -16,10 +16,11 @@ from typing import Any
 
 from azure_swarm import operate, ssh
 from azure_swarm.arm import catalogue
-from azure_swarm.engine_api import Service, disk, rollout_status
+from azure_swarm.engine_api import Service, disk, homes, rollout_status
 from azure_swarm.engine_api.names import BRANCH_LABEL, RUN_LABEL
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.health import (
+    empty_mounts,
     endpoints,
     failed_releases,
     jobs,
@@ -63,11 +64,13 @@ _SITE_EVENTS = {
 }
 _SEARCHED_LINES = 5000
 _FOUND_LINES = 500
-# host_disk.sh gives the files that it replaces the volume's name and a timestamp.
-_COPY = re.compile(r"^([\w.-]+\.\d{14}) (\d*)$", re.ASCII | re.MULTILINE)
-_MEASURE_COPIES = f"""cd {disk.FOLDER} && for copy in *.{"[0-9]" * 14}; do
-    (echo "$copy $(timeout 5 du -sk -- "$copy" | cut -f1)") &
+_COPY = re.compile(r"^(\w[\w.-]*) (\d*)$", re.ASCII | re.MULTILINE)
+# The arguments are the folders to skip.
+_MEASURE_COPIES = f"""cd {disk.FOLDER} && for copy in *; do
+    case " $* " in *" $copy "*) continue ;; esac
+    (test -d "$copy" && echo "$copy $(timeout 5 du -sk -- "$copy" | cut -f1)") &
 done; wait"""
+_DISK_PATH = re.compile(rf"{disk.FOLDER}/([\w.-]+)")
 _NO_EXPIRY = 2**64 - 1
 _RPC = re.compile(r"^rpc error: code = \w+ desc = ")
 _NO_PYTHON = (
@@ -133,7 +136,8 @@ def observe(stack: Stack) -> Observation:
     async def collect_all(hosts: Hosts) -> Observation:
         observation = await collect(hosts)
         copies = await _measure_copies(hosts, observation)
-        return dataclasses.replace(observation, copies=copies)
+        empty = await empty_mounts.find(hosts, observation)
+        return dataclasses.replace(observation, copies=copies, empty_mounts=empty)
 
     observation = stack.connect(collect_all)
     return dataclasses.replace(observation, deleted=_list_deleted(stack, observation))
@@ -291,24 +295,26 @@ async def _ask_jump_host(hosts: Hosts, name: str) -> str | None:
 async def _measure_copies(
     hosts: Hosts, observation: Observation
 ) -> dict[str, int | None]:
-    """Return the size in KiB of each unused copy of a volume; None if measuring takes too long."""
+    """Return the size in KiB of each unused folder on the data disk; None after a timeout."""
     host = observation.storage_host
     if host not in observation.reports or observation.swarm is None:
         return {}
     try:
-        command = f"sudo -n sh -c {shlex.quote(_MEASURE_COPIES)}"
+        # The observation omits the services of preview environments.
+        services = await _get(hosts, observation.swarm.manager, "/services") or ()
+        used = disk.collect_volumes(
+            (observation.desired.disk or {}).get("services", {})
+        )
+        for service in services:
+            used.update(disk.list_volumes(service))
+            for folder in map(homes.find_folder, Service(service).mounts):
+                used.update(_DISK_PATH.findall(folder))
+        command = shlex.join(["sudo", "-n", "sh", "-c", _MEASURE_COPIES, "sh", *used])
         output = await hosts.run(host, command, seconds=CONNECT_SECONDS)
     except kit.ResourceError:
         return {}
-
-    mounted = set()
-    for spec in observation.swarm.specs.values():
-        mounted.update(disk.list_volumes(spec))
-    return {
-        name: int(size) if size else None
-        for name, size in sorted(_COPY.findall(output))
-        if name not in mounted
-    }
+    sizes = sorted(_COPY.findall(output))
+    return {name: int(size) if size else None for name, size in sizes}
 
 
 def _list_deleted(stack: Stack, observation: Observation) -> list[str]:

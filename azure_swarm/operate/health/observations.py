@@ -7,7 +7,7 @@ keep their Engine API format (https://docs.docker.com/engine/api/v1.41/).
 import collections
 import dataclasses
 import datetime
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import arm, hints
@@ -333,7 +333,9 @@ class Observation:
     deleted: Sequence[str] = ()
     """The machines that Azure reports as deleted."""
     copies: Mapping[str, int | None] = dataclasses.field(default_factory=dict)
-    """The size in KiB, if known, of each unused copy of a volume on the data disk."""
+    """The size in KiB, if known, of each unused folder on the data disk."""
+    empty_mounts: Collection[tuple[str, str]] = ()
+    """The services and container paths whose volumes outside the data disk are empty."""
     compose_files: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The compose files, by application."""
     resources: Sequence[arm.Resource] = ()

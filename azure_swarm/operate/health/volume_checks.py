@@ -74,7 +74,10 @@ def check_homes(observation: Observation) -> list[Finding]:
             continue
         source, command = swarm_checks.find_source(observation, name)
         for home in homes.list_at_risk(observation.swarm.complete_mounts(spec)):
-            data = home.data or mounts.make_volume_name(name, home.target)
+            if (name, home.target) in observation.empty_mounts:
+                continue
+            generated = mounts.make_volume_name(name, home.target)
+            data = home.data or generated
             if data_loss.is_allowed(data, observation.desired.allow_data_loss):
                 continue
             what = f"Backups do not include {home.title} of service {name}."
@@ -83,7 +86,7 @@ def check_homes(observation: Observation) -> list[Finding]:
                 preview = observation.commands.make("preview")
                 why = f"There is no data disk. '{preview}' shows why"
             why += f". To keep it, {home.advice}{source}."
-            if not home.data:
+            if data == generated:
                 why += f" If its files are disposable, {homes.advise_ephemeral(home.target)}."
             findings.append(Finding(what, why, command))
     return findings
@@ -166,12 +169,13 @@ def check_volume_disk(observation: Observation) -> list[Finding]:
 
 
 def describe_copies(observation: Observation) -> str:
-    """Name the unused copies of volumes on the data disk, and the command that removes them."""
+    """Name the unused folders on the data disk, and the command that removes them."""
     if not observation.copies:
         return ""
     lines = [
-        "The data disk has copies of volumes that no service uses, such as the files "
-        "that a restore has replaced. Removing a copy deletes its files permanently."
+        "The data disk has folders that no service mounts, such as renamed or removed volumes "
+        "and the files that a restore has replaced. Removing a folder deletes its files "
+        "permanently, and it may be their only copy."
     ]
     for name, kib in observation.copies.items():
         size = "size unknown" if kib is None else f"{kib / _KIB_PER_MIB:,.1f} MiB"

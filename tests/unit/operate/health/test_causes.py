@@ -3,6 +3,7 @@
 import asyncio
 import dataclasses
 import json
+import re
 import subprocess
 
 import pytest
@@ -231,7 +232,8 @@ def test_a_hanging_engine_costs_one_timeout(monkeypatch):
 
 
 def test_unused_copies_are_measured_and_removed_by_the_printed_command(tmp_path):
-    for name in ("data", "data.20260102030405", "mounted.20260102030405"):
+    kept = {"data", "mounted.20260102030405", "pr-1_data", "bound", "lost+found"}
+    for name in (*kept, "data.20260102030405", "renamed"):
         (tmp_path / name).mkdir()
         (tmp_path / name / "rows").write_bytes(b"x" * 2**21)
 
@@ -244,17 +246,26 @@ def test_unused_copies_are_measured_and_removed_by_the_printed_command(tmp_path)
         async def run(self, _host, command, *, seconds):
             return run_locally(command)
 
+        async def engine(self, _host):
+            return self
+
+        async def request(self, _method, _path, **_options):
+            return [*observation.swarm.services, preview]
+
+    mounts = [
+        {"Type": "volume", "Source": "pr-1_data"},
+        {"Type": "bind", "Source": f"{disk.FOLDER}/bound/sub"},
+    ]
+    preview = {"Spec": {"TaskTemplate": {"ContainerSpec": {"Mounts": mounts}}}}
     observation = _observe("ready", ["running"])
     container = observation.swarm.specs["shop_db"]["TaskTemplate"]["ContainerSpec"]
     container["Mounts"] = [{"Type": "volume", "Source": "mounted.20260102030405"}]
+    observation.desired.disk["services"] = {"shop_missing": ["data"]}
 
     copies = asyncio.run(inspection._measure_copies(Hosts(), observation))
     text = doctor.make_text(dataclasses.replace(observation, copies=copies), [])
-    run_locally(text.partition("make ssh HOST=worker-0 CMD='")[2].partition("'")[0])
+    run_locally(" && ".join(re.findall("make ssh HOST=worker-0 CMD='(.*)'", text)))
 
     assert "   data.20260102030405: 2.0 MiB\n" in text
-    assert {path.name for path in tmp_path.iterdir()} == {
-        "data",
-        "mounted.20260102030405",
-    }
+    assert {path.name for path in tmp_path.iterdir()} == kept
     assert asyncio.run(inspection._measure_copies(Hosts(), observation)) == {}
