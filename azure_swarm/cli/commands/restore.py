@@ -18,7 +18,12 @@ from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-from azure_swarm.providers.swarm.volumes import copies, disk_services, snapshots
+from azure_swarm.providers.swarm.volumes import (
+    copies,
+    disk_services,
+    postgres_files,
+    snapshots,
+)
 from azure_swarm.providers.swarm.volumes.host_disk import COPY_LUN, HostDisk
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 
@@ -82,6 +87,11 @@ def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:
                 await host.fetch_kept(volume, source)
             # A container may have started during the copy.
             await _refuse_strangers(client, place["host"], volume, services)
+            for user in map(Service, services):
+                login = state.find_pull_login(stack.export, user.image)
+                await postgres_files.check(
+                    client, user.name, user.source, login, volume
+                )
             kept = await _swap(client, host, volume, users)
             undo = stack.hints.make("restore", VOLUME=volume, FROM=kept)
             remark = ""

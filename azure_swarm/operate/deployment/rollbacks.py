@@ -25,7 +25,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 )
 from azure_swarm.providers.swarm.types import content as content_type
 from azure_swarm.providers.swarm.types import service as service_type
-from azure_swarm.providers.swarm.volumes import snapshots
+from azure_swarm.providers.swarm.volumes import postgres_files, snapshots
 from azure_swarm.releases import record, versions
 
 
@@ -60,7 +60,10 @@ class Rollback:
         self._stack.connect(ask)
 
     def refuse_data_loss(self) -> None:
-        """Raise a `ResourceError` if a restart would discard files in an anonymous volume."""
+        """Raise a `ResourceError` if a restart would discard files in an anonymous volume.
+
+        Also refuse a PostgreSQL image that cannot use the current files.
+        """
 
         async def check(hosts: Hosts) -> None:
             await data_guard.refuse_loss(
@@ -69,6 +72,12 @@ class Rollback:
                 "this rollback",
                 lambda volume: volume.service in self._steps,
             )
+            client = self._open(hosts).get()
+            for service in map(Service, await client.request("GET", "/services")):
+                if step := self._steps.get(service.name):
+                    spec = versions.replace_image(service.source, step.image)
+                    login = state.find_pull_login(self._stack.export, step.image)
+                    await postgres_files.check(client, service.name, spec, login)
 
         self._stack.connect(check)
 
