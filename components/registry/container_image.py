@@ -134,6 +134,12 @@ class ContainerImage(pulumi.ComponentResource):
                 lines = log.read_text(encoding="utf-8", errors="replace").splitlines()
                 head = f"The build of '{name}' failed. The end of its log:"
                 pulumi.error("\n".join([head, *lines[-_LAST_LINES:]]))
+            if options.get("additional_contexts"):
+                pulumi.error(
+                    f"The build of '{name}' uses additional_contexts. If Docker on this "
+                    "machine is older than 23, upgrade it, or move those files into the "
+                    "build context and remove the key."
+                )
             return False
 
         registry = args["registry"]
