@@ -9,7 +9,7 @@ from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.components.host import present
-from azure_swarm.engine_api import ApiObject, Service, disk, homes
+from azure_swarm.engine_api import ApiObject, Service, automation, disk, homes, mounts
 
 _ORDERED = ("UpdateConfig", "RollbackConfig")
 
@@ -122,3 +122,11 @@ def list_warnings(spec: ApiObject, missing_disk: str) -> Iterator[str]:
             risk = f"keeps {volumes} on its host, without backups"
         remedy = f". To change that, {advice}" if advice else ""
         yield f"{risk}, since {reason}{remedy}."
+
+    for home in homes.list_off_disk(spec) if Service(spec).is_single else ():
+        is_generated = home.data == mounts.make_volume_name(spec["Name"], home.target)
+        if is_generated and not automation.find_schedule(spec):
+            yield (
+                f"is pinned to the host with its volume at {home.target}, so it cannot fail "
+                f"over. If those files are disposable, {homes.advise_ephemeral(home.target)}."
+            )

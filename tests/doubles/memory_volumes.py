@@ -591,6 +591,13 @@ class Script:
         folder = self._find_path(root, subpath) or Folder()
         return [line for line in folder.list_pg_versions() if line.count("/") <= 3]
 
+    def _empty(self, root: str) -> list[str]:
+        return (
+            ["yes"]
+            if self._find_path(root, "") and self._probe(root, "") == [0]
+            else []
+        )
+
     def _written(self, container: str, name: str) -> list[str]:
         folder = self._files.find_container(container) and self._find_data(name)
         files = folder.list_files() if folder else []

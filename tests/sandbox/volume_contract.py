@@ -243,6 +243,8 @@ async def play_imports(host):
     seen["missing folder"] = await host.disk.probe("/srv/i-none")
     seen["missing volume"] = await host.disk.probe("i-none")
     seen["missing subpath"] = await host.disk.probe("i-local", "none")
+    roots = ("/srv/i-empty", "/srv/i-none", "/srv/i-bind", "i-none", "i-local")
+    assert [root for root in roots if await host.disk.is_empty(root)] == [roots[0]]
     for subpath in ("", "/17/docker", "/17/docker/deeper"):
         host.put_pg_version(f"/srv/i-pg{subpath}")
     assert await host.disk.read_postgres("/srv/i-pg") == {

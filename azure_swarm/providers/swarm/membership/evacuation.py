@@ -32,7 +32,6 @@ from azure_swarm.engine_api import (
     platforms,
     rollout_status,
 )
-from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import moves, quorum, successors
 from azure_swarm.providers.swarm.services import convergence, restart_stopped
@@ -46,7 +45,13 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     ignore_missing,
 )
-from azure_swarm.providers.swarm.volumes import anonymous_volumes, copies, data_loss
+from azure_swarm.providers.swarm.volumes import (
+    anonymous_volumes,
+    copies,
+    data_loss,
+    empty_volumes,
+    service_data,
+)
 
 _MARGIN_SECONDS = 30
 
@@ -104,12 +109,12 @@ async def refuse_lost_data(
     together and before any node changes.
     """
     facts = await copies.read_swarm(client)
-    losses = list(data_loss.judge_drain(facts, node_id))
-    hosts = [read_hostname(node) for node in facts.nodes if node["ID"] == node_id]
+    losses = data_loss.judge_drain(facts, node_id)
+    host = facts.name_node(node_id)
     volumes = await anonymous_volumes.list_guarded(client, facts, facts.services)
-    discarded = [volume for volume in volumes if volume.host in hosts]
+    discarded = [volume for volume in volumes if volume.host == host]
     try:
-        data_loss.refuse(losses, client.options.allow_data_loss, warn)
+        await empty_volumes.refuse_loss(client, facts, losses, warn)
         await anonymous_volumes.refuse_loss(
             client, discarded, "draining its host", warn
         )
@@ -134,9 +139,12 @@ async def evacuate(
     too. Raises `ResourceError` if the drain would stop a healthy service.
     """
     services = await _list_services_on(client, node_id, "Replicated")
+    pinned = {}
     if not returns:
         everywhere = await _list_services_on(client, node_id, "Global")
         await _refuse_last_of_platform(client, [*services, *everywhere], host, node_id)
+        pinned = await _find_pinned_to_empty(client, node_id)
+        services = [item for item in services if Service(item).name not in pinned]
     staying = await _find_and_hold_staying(client, services, node_id, returns=returns)
     for service in staying:
         name = service["Spec"]["Name"]
@@ -148,7 +156,7 @@ async def evacuate(
         for service in services
         if service not in staying
     }
-    progress(f"moving {', '.join(moving) or 'nothing'}")
+    progress(f"moving {', '.join(moving | pinned) or 'nothing'}")
 
     # Task timestamps come from their host's clock. If the host is unreachable, fall back to a
     # manager's clock.
@@ -165,10 +173,14 @@ async def evacuate(
         _move(client, service, node_id, host_time, seconds)
         for service in moving.values()
     ]
+    attempts += [
+        _move_pinned(client, service, node_id, host_time, seconds)
+        for service in pinned.values()
+    ]
     results = await asyncio.gather(*attempts, return_exceptions=True)
 
     losses = []
-    for name, result in zip(moving, results, strict=True):
+    for name, result in zip(moving | pinned, results, strict=True):
         if isinstance(result, BaseException):
             raise result
         presence, move = result
@@ -288,6 +300,75 @@ async def _move(
         if error.status != GONE:
             raise
         return presence, moves.Move(moves.Outcome.MOVED, "the service is removed")
+
+
+async def _find_pinned_to_empty(
+    client: SwarmClient, node_id: str
+) -> dict[str, ApiObject]:
+    """Return the services, by name, that only their empty volumes keep on a paused node."""
+    facts = await copies.read_swarm(client)
+    host = facts.name_node(node_id)
+    return {
+        Service(service).name: service
+        for service in facts.services
+        if not Service(service).is_job
+        and not facts.is_finished(service)
+        and rollout_status.list_eligible(
+            constraints.pin_copy(service["Spec"], ""), facts.nodes
+        )
+        and await service_data.may_leave(client, facts, service, host)
+    }
+
+
+async def _move_pinned(
+    client: SwarmClient,
+    service: ApiObject,
+    node_id: str,
+    host_time: datetime.datetime,
+    seconds: float,
+) -> tuple[Presence, moves.Move]:
+    """Move a service away from its empty volumes like `_move`, and pin it to its new host.
+
+    Raises `Refused` if the task saves files when it stops, as Redis does.
+    """
+    service_id = service["ID"]
+    path = f"/services/{service_id}"
+    unpinned = constraints.pin_copy(service["Spec"], "")
+
+    def stop(spec: dict[str, Any]) -> None:
+        constraints.pin(spec, facts.name_node(node_id))
+        constraints.exclude_node(spec, node_id)
+
+    # Services that share a volume move in turn, so that they follow each other.
+    async with client.data_lock:
+        facts = await copies.read_swarm(client)
+        tasks = await convergence.list_tasks(client, {"service": [service_id]})
+        presence = find_presence(service, tasks, node_id, host_time)
+        await client.change(path, stop)
+        if Service(service).update.get("Order") != "start-first":
+            await await_end(client, node_id, [service_id], unpinned["Name"], seconds)
+            await refuse_lost_data(client, node_id, data_loss.ignore)
+
+        host = _find_sharer_host(facts, unpinned)
+        await client.change(path, functools.partial(constraints.pin, host=host))
+        baseline = rollout_status.make_baseline(tasks)
+        move = await moves.wait_until_moved(
+            client, service_id, node_id, baseline, seconds=seconds
+        )
+        has_moved = move.outcome is moves.Outcome.MOVED
+        hosts = (await copies.read_swarm(client)).list_running(service)
+        # Without a pin, `take_back` can return a service that has failed to move.
+        host = hosts[0] if has_moved and hosts else ""
+        await client.change(path, functools.partial(constraints.pin, host=host))
+    return presence, move
+
+
+def _find_sharer_host(facts: copies.Facts, spec: ApiObject) -> str:
+    """Return an eligible host where another service uses this service's volumes, if any."""
+    volumes = homes.list_data(spec, homes.Kind.HOST)
+    used = {host for volume in volumes for host in facts.list_users(volume)}
+    eligible = map(facts.name_node, rollout_status.list_eligible(spec, facts.nodes))
+    return min(used.intersection(eligible), default="")
 
 
 async def take_back(client: SwarmClient, node_id: str, seconds: float) -> None:

@@ -2,7 +2,7 @@
 
 import contextlib
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from typing import Any, assert_never
 
 from azure_swarm.boot import host_names
@@ -28,6 +28,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     ignore_missing,
 )
+from azure_swarm.providers.swarm.volumes import node_data
 
 LISTEN_ADDRESS = "0.0.0.0:2377"
 _GONE_SECONDS = 60
@@ -198,6 +199,9 @@ class Membership:
                         seconds=seconds,
                         warn=self._warn,
                     )
+                    # Tasks may have saved files to an empty volume when they stopped.
+                    async with self._cancel_drain_on_error(argument):
+                        await node_data.check_departure(client, self._host)
 
                 case _:
                     assert_never(action.verb)
@@ -378,12 +382,8 @@ class Membership:
         await self._traffic.resume()
 
     async def _evacuate(self, node_id: str, *, returns: bool) -> None:
-        """Move the replicated services off the node.
-
-        If a move fails, reactivate the node so that the service can run there again, then re-raise
-        the error.
-        """
-        try:
+        """Move the replicated services off the node, and cancel the drain if a move fails."""
+        async with self._cancel_drain_on_error(node_id):
             await evacuation.evacuate(
                 self._client,
                 self._host,
@@ -393,6 +393,12 @@ class Membership:
                 progress=self._progress,
                 warn=self._warn,
             )
+
+    @contextlib.asynccontextmanager
+    async def _cancel_drain_on_error(self, node_id: str) -> AsyncIterator[None]:
+        """Reactivate the node if the block fails, so that its services can run there again."""
+        try:
+            yield
         except kit.ResourceError:
             self._progress("canceling the drain")
             # If this rollback fails, the next run detects the unfinished work.

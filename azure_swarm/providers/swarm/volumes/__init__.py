@@ -12,5 +12,6 @@ resource (types/attached_disk.py), and `ManagedDisk.attach` sends the request to
 - `copies` asks the swarm and the hosts where data is actually stored.
 - `data_loss` uses those locations to decide whether a change would lose data.
 - `postgres_files` refuses a PostgreSQL image that cannot use its volume's files.
+- `empty_volumes` exempts the volumes that are empty or disposable.
 - `node_data` runs that check before hosts change, and `service_data` before a service does.
 """

@@ -139,6 +139,11 @@ class Facts:
             if volume in homes.list_data(service["Spec"], homes.Kind.DISK)
         ]
 
+    def name_node(self, node_id: str) -> str:
+        """Return a node's host name, or an empty string if the swarm does not list the node."""
+        hosts = (read_hostname(node) for node in self.nodes if node["ID"] == node_id)
+        return next(hosts, "")
+
     def find_service(self, name: str) -> ApiObject | None:
         """Return the service with this name, or None if it does not exist."""
         named = (item for item in self.services if item["Spec"]["Name"] == name)

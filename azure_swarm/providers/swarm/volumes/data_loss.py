@@ -37,6 +37,8 @@ class Loss:
 
     data: str
     text: str
+    place: str = ""
+    """The host, or `DISK`, where the data would be left behind."""
 
 
 def is_allowed(data: str, allowed: Sequence[str]) -> bool:
@@ -121,7 +123,7 @@ def _describe_move(name: str, data: str, home: str, places: Sequence[str]) -> Lo
         # outlives hosts.
         volume = re.sub(r"[^\w.-]", "-", posixpath.basename(data))
         text += f" (to keep the files, mount a named volume '{volume}' instead)"
-    return Loss(data, text)
+    return Loss(data, text, home)
 
 
 def _describe_copies(volume: str, holders: Sequence[str]) -> Loss:
@@ -186,6 +188,7 @@ def judge_service(
                 home.data,
                 f"Service '{name}' leaves the files of volume '{home.data}' behind on "
                 f"{DISK}, since after this change {home.reason}{advice}",
+                DISK,
             )
     had_node_data = service is None or has_node_data(service, facts.nodes)
     if has_node_data(spec, facts.nodes) or (
@@ -211,8 +214,8 @@ def judge_service(
             if len(found) > 1 and Service(spec).tasks.high == 1:
                 yield _describe_copies(data, found)
             left = [] if found else [host for host in holders if host not in shared]
-        if left:
-            yield _describe_move(name, data, left[0], staying)
+        for host in left:
+            yield _describe_move(name, data, host, staying)
 
 
 def _is_alias(live: ApiObject, spec: ApiObject, data: str) -> bool:
@@ -299,22 +302,20 @@ def judge_nodes(
             if data in moving:
                 going = [host for host in going if host in facts.silent]
             left = [*(host for host in used if host in lost), *going]
-            if not left:
-                continue
-            loss = _describe_move(spec["Name"], data, left[0], places)
+            remark = ""
             if data in moving:
                 remark = (
                     " (to have the files moved, first run an 'up' in which that node is "
                     "reachable and unchanged)"
                 )
-                loss = Loss(data, loss.text + remark)
             elif Service(spec).is_on_every_node:
                 remark = (
                     f" (to keep the files, first {wording.spell(RUN_ON_DISK)}, "
                     "in a separate update)"
                 )
-                loss = Loss(data, loss.text + remark)
-            yield loss
+            for host in left:
+                loss = _describe_move(spec["Name"], data, host, places)
+                yield Loss(data, loss.text + remark, host)
 
 
 def plan_nodes(
@@ -354,7 +355,7 @@ def judge_drain(facts: Facts, node_id: str) -> Iterator[Loss]:
     A service that cannot start on any other node loses nothing, because it can only restart
     where its data is.
     """
-    here = [read_hostname(node) for node in facts.nodes if node["ID"] == node_id]
+    here = facts.name_node(node_id)
     takers = [node for node in facts.nodes if constraints.takes_tasks(node)]
     others = [node for node in takers if node["ID"] != node_id]
     for service in facts.services:
@@ -363,9 +364,9 @@ def judge_drain(facts: Facts, node_id: str) -> Iterator[Loss]:
         if Service(spec).is_on_every_node or not on_hosts:
             continue
         places = list_suitable(spec, others)
-        if places and here and here[0] in facts.list_used(service):
+        if places and here in facts.list_used(service):
             for data in on_hosts:
-                yield _describe_move(spec["Name"], data, here[0], places)
+                yield _describe_move(spec["Name"], data, here, places)
 
 
 def list_sources(facts: Facts, volume: str) -> list[str]:

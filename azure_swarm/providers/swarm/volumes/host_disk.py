@@ -7,6 +7,7 @@ import uuid
 from collections.abc import Iterable
 
 from azure_swarm.engine_api import disk
+from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 COPY_LUN = 1
@@ -92,6 +93,13 @@ class HostDisk:
         """Return the content of each `PG_VERSION` file by folder, up to two levels deep."""
         lines = (await self._run("postgres", [root, subpath])).splitlines()
         return dict(line.rpartition("/PG_VERSION:")[::2] for line in lines)
+
+    async def is_empty(self, root: str, seconds: float = _SECONDS) -> bool:
+        """True if the host confirms that a folder or a local volume exists and has no files."""
+        try:
+            return bool(await self._run("empty", [root], seconds))
+        except kit.ResourceError:
+            return False
 
     async def is_written(self, container: str, volume: str) -> bool:
         """True if a container's anonymous volume has files that are not from its image."""

@@ -291,6 +291,11 @@ postgres) # FOLDER_OR_VOLUME SUBPATH
     cd "$data"
     find . -maxdepth 3 -type f -name PG_VERSION -exec grep -Hsx '[0-9][0-9.]*' {} + || true
     ;;
+empty) # FOLDER_OR_VOLUME
+    data=$(find_path "$1" '')
+    first=$(find_files "$data" -print -quit)
+    if [ -n "$data" ] && [ -z "$first" ]; then echo yes; fi
+    ;;
 # Files from the image keep their modification time, and arrive before the container starts.
 # Docker creates an empty file as the mount point of a config.
 written) # CONTAINER VOLUME

@@ -9,6 +9,7 @@ from azure_swarm.providers.swarm.volumes import (
     anonymous_volumes,
     copies,
     data_loss,
+    empty_volumes,
     mount_changes,
 )
 
@@ -57,8 +58,8 @@ async def check_change(
     facts = await copies.ask_hosts(client, facts, data, leaving)
     facts = dataclasses.replace(facts, leaving=leaving)
     released = mount_changes.list_released(transfers, client.planned_mounts)
-    losses = list(data_loss.judge_nodes(facts, before, after, {*moving, *released}))
-    data_loss.refuse(losses, client.options.allow_data_loss, warn)
+    losses = data_loss.judge_nodes(facts, before, after, {*moving, *released})
+    await empty_volumes.refuse_loss(client, facts, losses, warn)
 
     planned = data_loss.plan_nodes(facts.nodes, before, after)
     discarded = []
@@ -76,7 +77,7 @@ async def check_change(
 
 
 async def check_departure(client: SwarmClient, host: str) -> None:
-    """Check again for data loss just before `up` removes a host.
+    """Check again for data loss before and after `up` drains a host that it removes.
 
     Tasks may have written to the host since the `Swarm` resource's check, which may have
     happened in an earlier run.

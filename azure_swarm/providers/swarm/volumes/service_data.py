@@ -32,6 +32,7 @@ from azure_swarm.providers.swarm.volumes import (
     copies,
     data_loss,
     disk_services,
+    empty_volumes,
     mount_changes,
 )
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
@@ -147,7 +148,7 @@ async def _judge(
     facts = await copies.ask_hosts(client, facts, new)
     sharers = inputs.get("sharedWith", ())
     losses = data_loss.judge_service(facts, inputs["name"], spec, sharers)
-    data_loss.refuse(list(losses), client.options.allow_data_loss, context.warn)
+    await empty_volumes.refuse_loss(client, facts, losses, context.warn)
 
     # `_leave_disk` cannot clean up an unreachable host. That host's volume would still
     # point to the data disk, whether or not the disk is attached there.
@@ -258,6 +259,19 @@ def _list_guarded(client: SwarmClient, spec: ApiObject) -> list[str]:
     return [data for data in on_hosts if not data_loss.is_allowed(data, allowed)]
 
 
+async def may_leave(
+    client: SwarmClient, facts: copies.Facts, service: ApiObject, host: str
+) -> bool:
+    """True if a single-task service has volumes that tie it to a host, but all are empty."""
+    if host not in (constraints.find_pin(service), *facts.list_running(service)):
+        return False
+    results = [
+        await empty_volumes.is_empty(client, facts, data, host)
+        for data in _list_guarded(client, service["Spec"])
+    ]
+    return bool(results) and all(results)
+
+
 def _choose_host(
     client: SwarmClient,
     facts: copies.Facts,
@@ -283,7 +297,10 @@ def _choose_host(
     if facts.leaving.intersection(suitable):
         # Swarm might choose a host that this `up` deletes.
         hosts += [host for host in suitable if host not in facts.leaving]
-    return next((host for host in hosts if host in suitable), "")
+    # An interrupted `up` may have begun to drain a host whose volumes are empty.
+    active = map(read_hostname, filter(constraints.takes_tasks, facts.nodes))
+    usable = set(suitable) - facts.leaving.difference(active)
+    return next((host for host in hosts if host in usable), "")
 
 
 async def find_drift(

@@ -167,3 +167,56 @@ def test_a_pinned_service_stops_while_its_host_is_drained_and_finds_its_data_aga
     provider.find_drift(drained)
 
     assert _list_used(provider) == {node_id}
+
+
+def _empty_volumes(provider):
+    provider.machines.volumes.unwritten.add("/data")
+    for _, container in provider.machines.volumes.list_running():
+        container.mounts[0].folder.rows.clear()
+
+
+def _list_hosts(provider):
+    return [host for host, _ in provider.machines.volumes.list_running()]
+
+
+def test_services_that_share_an_empty_volume_leave_a_drained_host_together():
+    provider, _ = _make(_VOLUME)
+    provider.create("Service", {"name": "reader", "spec": provider.store.state["spec"]})
+    provider.machines.boot("worker-2")
+    provider.join("worker-2")
+    _empty_volumes(provider)
+
+    provider.update(provider.join("worker-0"), availability="drain")
+
+    pins = list(map(constraints.find_pin, provider.swarm.objects.list_specs()))
+    assert pins in (["worker-1"] * 2, ["worker-2"] * 2)
+    assert _list_hosts(provider) == pins
+
+
+def test_a_drain_is_canceled_if_a_task_saves_its_first_file_at_shutdown():
+    provider, node_id = _make(_VOLUME)
+    _empty_volumes(provider)
+    provider.machines.volumes.unwritten.clear()
+
+    with pytest.raises(kit.ResourceError, match="has volume 'shop_data'"):
+        provider.update(provider.join("worker-0"), availability="drain")
+
+    assert _list_used(provider) == {node_id}
+    assert _list_hosts(provider) == ["worker-0"]
+
+
+@pytest.mark.parametrize(
+    "mount",
+    [
+        _FOLDER,
+        _VOLUME
+        | {"VolumeOptions": {"DriverConfig": {"Options": {"device": "/dev/sdc"}}}},
+    ],
+    ids=["folder", "device"],
+)
+def test_storage_that_is_not_inspected_counts_as_having_files(mount):
+    provider, _ = _make(mount)
+    _empty_volumes(provider)
+
+    with pytest.raises(kit.ResourceError, match="To accept this data loss"):
+        provider.preview_update(provider.join("worker-0"), availability="drain")

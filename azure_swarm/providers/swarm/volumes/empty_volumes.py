@@ -1,0 +1,66 @@
+"""Lets a service leave a volume behind if the volume is empty or disposable.
+
+Only a host's response proves that a volume is empty. An empty volume still pins its service,
+which may write to it at any time.
+"""
+
+from collections.abc import Callable, Iterable
+
+from azure_swarm.engine_api import disk, homes, mounts
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import copies, data_loss
+from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
+
+
+async def refuse_loss(
+    client: SwarmClient,
+    facts: copies.Facts,
+    losses: Iterable[data_loss.Loss],
+    warn: Callable[[str], None],
+) -> None:
+    """Refuse data losses as `data_loss.refuse` does, except for empty or disposable volumes."""
+    disposable = _list_disposable(client, facts)
+    remaining = [
+        _add_advice(facts, loss)
+        for loss in dict.fromkeys(losses)
+        if loss.data not in disposable
+        and not await is_empty(client, facts, loss.data, loss.place)
+    ]
+    data_loss.refuse(remaining, client.options.allow_data_loss, warn)
+
+
+async def is_empty(
+    client: SwarmClient, facts: copies.Facts, data: str, place: str
+) -> bool:
+    """True if a volume has no files on a host, or on `data_loss.DISK`. False for a bind mount."""
+    if data.startswith("/"):
+        return False
+    if place == data_loss.DISK:
+        place = next(iter(facts.disk_hosts), "")
+        data = f"{disk.FOLDER}/{data}"
+    return place in facts.answering and await HostDisk(client, place).is_empty(data)
+
+
+def _list_disposable(client: SwarmClient, facts: copies.Facts) -> set[str]:
+    """List the volumes that this update unmounts from paths that it declares ephemeral."""
+    planned = client.planned_mounts
+    declared = {
+        home.data
+        for service in facts.services
+        for home in homes.list_homes(service)
+        if homes.is_ephemeral(planned.get(service["Spec"]["Name"], {}), home.target)
+    }
+    mounted = (
+        home.data for spec in planned.values() for home in homes.list_homes(spec)
+    )
+    return declared.difference(mounted)
+
+
+def _add_advice(facts: copies.Facts, loss: data_loss.Loss) -> data_loss.Loss:
+    """Mention the `ephemeral` label if it would remove the volume."""
+    for service in facts.services:
+        for path in mounts.index(service):
+            if loss.data == mounts.make_volume_name(service["Spec"]["Name"], path):
+                advice = f"If its files are disposable, {homes.advise_ephemeral(path)}"
+                return data_loss.Loss(loss.data, f"{loss.text}. {advice}")
+    return loss
