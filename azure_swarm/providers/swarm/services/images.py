@@ -104,8 +104,9 @@ class Images:
         service = Service(spec)
         image = service.image
         old = Service(live).image
-        # The label has the image as the file names it, even if a copy of it runs.
-        is_deployed = image == Service(live).labels.get(databases.IMAGE_LABEL)
+        # Only the label says which tag a mirrored image was copied from.
+        label = Service(live).labels.get(databases.IMAGE_LABEL)
+        is_deployed = image == label if "/mirror/" in old else is_same(image, old)
         digest = ""
         if _needs_digest(client, image, image if is_deployed else old):
             digest, _ = await self._find_digest(client, {"spec": spec}, old)
