@@ -4,12 +4,16 @@ The result depends on the previous state. An image that cannot be predicted here
 just before its service changes.
 """
 
+import re
 from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.components.swarm import image_volumes, release_record
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service, homes, mounts, postgres
+
+# Such a reference stays within one major version, whichever that is.
+_STABLE = re.compile(r"@|:(pg)?\d[^/]*$")
 
 
 def extract(
@@ -29,7 +33,12 @@ def extract(
     image = Service(spec).image
     if build := model.builds.get(model.built_by.get(key, key)):
         is_promoted = update.record.promotion or update.request.promotion
-        image = "" if copies_images or is_promoted else _find_new_base(build)
+        image = "" if copies_images or is_promoted else _find_base(build)
+        # An unchanged build is not repeated when its base image's tag moves. A refused run
+        # has already recorded its base image.
+        is_retry = spec["Name"] in update.record.failed and _STABLE.search(image)
+        if not is_retry and not image_volumes.is_new(image):
+            return partial
     added = {"Image": image, "Env": postgres.list_overrides(spec)}
     service = Service(partial)
     return service.copy_with("ContainerSpec", {**service.container, **added})
@@ -42,11 +51,10 @@ def _awaits_writer(model: compose.StackSpec, key: str) -> bool:
     return any(own.intersection(homes.list_written(spec)) for spec in earlier)
 
 
-def _find_new_base(build: compose.Build) -> str:
-    """Return a build's base image if it is new and alone decides how the server starts."""
+def _find_base(build: compose.Build) -> str:
+    """Return a build's base image if it alone decides how the server starts."""
     stage = dockerfiles.read_stage(build)
     overrides = "ENTRYPOINT" in stage.launchers or "PGDATA" in stage.variables
     if overrides or not postgres.starts_server([stage.command or "postgres"]):
         return ""
-    # An unchanged build is not repeated when its base image's tag moves.
-    return stage.base if image_volumes.is_new(stage.base) else ""
+    return stage.base

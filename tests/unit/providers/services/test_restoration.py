@@ -9,7 +9,8 @@ import pytest
 from azure_swarm import hints, values
 from azure_swarm.engine_api import Service, Task
 from azure_swarm.providers import kit
-from tests.doubles import swarm_provider
+from azure_swarm.providers.swarm.services import convergence
+from tests.doubles import memory_tasks, swarm_provider
 
 _GOOD = "web@sha256:1"
 _BAD = "broken@sha256:2"
@@ -182,6 +183,48 @@ def test_a_server_that_restarts_only_on_failure_is_restored(provider):
     error = _fail(provider, service, _spec(_BAD, template=policy))
 
     assert _last_line(error) == _RESTORED
+
+
+def _reject_new_tasks(provider, monkeypatch, *first_faults):
+    """Fail the pulls of a new image, and keep five tasks as swarm does."""
+    start = memory_tasks._start
+    list_tasks = convergence.list_tasks
+    faults = iter(first_faults)
+
+    def pull(task, fault):
+        is_new = Service(Task(task).spec).image != _GOOD
+        return start(task, next(faults, "offline") if is_new else fault)
+
+    async def list_newest(client, filters):
+        tasks = await list_tasks(client, filters)
+        return sorted(tasks, key=lambda task: task["CreatedAt"])[-5:]
+
+    monkeypatch.setattr(memory_tasks, "_start", pull)
+    monkeypatch.setattr(convergence, "list_tasks", list_newest)
+    provider.swarm.objects.digests["web:2"] = "sha256:2"
+
+
+def test_a_database_whose_new_image_never_started_is_restored(provider, monkeypatch):
+    service = _create(provider, _spec(replicas=1, Mounts=_DATABASE))
+    _reject_new_tasks(provider, monkeypatch)
+
+    error = _fail(provider, service, _spec("web:2", replicas=1, Mounts=_DATABASE))
+
+    assert _last_line(error) == _RESTORED.replace("2 tasks", "1 task")
+    assert len(provider.swarm.objects.tasks) > 10
+
+
+def test_a_database_that_started_once_is_not_restored_after_that_task_is_pruned(
+    provider, monkeypatch
+):
+    service = _create(provider, _spec(replicas=1, Mounts=_DATABASE))
+    _reject_new_tasks(provider, monkeypatch, "broken")
+    upgrade = _spec("web:2", replicas=1, Mounts=_DATABASE)
+
+    errors = [_fail(provider, service, upgrade) for _ in range(3)]
+
+    assert all("may have upgraded its data" in _last_line(error) for error in errors)
+    assert len(provider.swarm.objects.tasks) > 10
 
 
 def test_a_database_is_not_downgraded_even_by_a_second_run(provider, monkeypatch):
