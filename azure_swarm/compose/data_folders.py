@@ -120,6 +120,32 @@ def _list_mounts(project: model.Project) -> list[tuple[errors.Path, dict[str, An
     return found
 
 
+def keep_bind_mounts(project: model.Project, deployed: Deployed) -> None:
+    """Leave `${PWD}/x` at the hosts' `/x` if an earlier version has deployed it there."""
+    local = [
+        (path, volume)
+        for path, volume in _list_mounts(project)
+        if isinstance(volume.get("source"), model.LocalPath)
+    ]
+    kept = set()
+    for path, volume in local:
+        source = volume["source"]
+        for spec in deployed(f"{project.stack}_{path[1]}"):
+            mount = mounts.index(spec).get(posixpath.normpath(volume.get("target", "")))
+            if mount and mount.get("Source") == source.without_pwd:
+                kept.add(source)
+
+    # A new service must share the folder with the deployed services.
+    for path, volume in local:
+        if volume["source"] in kept and (folder := volume["source"].without_pwd):
+            volume["source"] = folder
+            reason = (
+                f"keeps mounting {folder} of the hosts, as it is deployed. "
+                "To use the project's folder, replace ${PWD} with a relative path"
+            )
+            project.warn(path, reason)
+
+
 def warn_of_host_folders(project: model.Project) -> None:
     """Warn once of each mounted path of the hosts that does not come with a new one."""
     known = {"", *_STANDARD}
@@ -211,10 +237,31 @@ def check_nesting(
         name = local_folders.join_names([folder], project.directory)
         volume = project.object_name("volumes", key)
         other = f"{name}, which becomes the volume {volume}"
-        if source in data and is_inside:
+        if source in data and is_inside and _is_separate(project, folder, source, data):
             project.warn(path, f"does not share its files with the folder {other}")
         elif source not in data and (is_inside or source in folder.parents):
             raise errors.Refusal(
                 f"must not overlap the folder {other}. "
                 "Put the two side by side, or mount the same folder."
             )
+
+
+def _is_separate(
+    project: model.Project,
+    outer: pathlib.Path,
+    inner: pathlib.Path,
+    data: Mapping[pathlib.Path, str],
+) -> bool:
+    """True if a service mounts the outer data folder without the inner one in its place."""
+    for service in project.services.values():
+        sources = {}
+        for volume in service.get("volumes", []):
+            # Some mounts already have the key of their volume as their source.
+            source = volume.get("source", "")
+            target = pathlib.PurePosixPath(volume.get("target", ""))
+            sources[target] = data.get(pathlib.Path(source), source)
+        for target, source in sources.items():
+            nested = sources.get(target / inner.relative_to(outer))
+            if source == data[outer] and nested != data[inner]:
+                return True
+    return False
