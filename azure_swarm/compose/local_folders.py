@@ -53,7 +53,8 @@ def is_ignored(folder: pathlib.Path, compose_file: pathlib.Path) -> bool:
 
     That says nothing if it ignores the compose file as well.
     """
-    if not _ask_git(compose_file):
+    # A file outside the repository, such as a draft of `init`, is not ignored.
+    if _ask_git(compose_file) == []:
         return False
     kept = _ask_git(folder)
     return kept is not None and all(map(_is_negligible, kept))
