@@ -59,11 +59,10 @@ def print_alone() -> None:
 def _forget_declared() -> None:
     """Forget what the program has declared: Pulumi deploys it only at the end."""
     settings = pulumi.runtime.settings.SETTINGS
-    if settings.rpc_manager.rpcs:
-        # Pulumi is at work already: the program is asynchronous.
-        return
     for task in asyncio.all_tasks() - {asyncio.current_task()}:
         task.cancel()
+    # Pulumi would wait for these, and a function call may already have started some.
+    settings.rpc_manager.rpcs.clear()
     settings.outputs.clear()
     _ignore_unstarted_tasks()
 
