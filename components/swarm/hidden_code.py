@@ -4,6 +4,7 @@ Docker fills a volume only from its first image. The result depends on the previ
 which has a hash of the files of that image (docs/adr/volumes.md).
 """
 
+from collections.abc import Mapping
 from typing import Any, TypedDict
 
 import pulumi
@@ -45,7 +46,7 @@ class Guard:
         self._model = model
         self._update = update
         previous = last_update.find(_STACK, stack.pulumi_resource_name)
-        self.record: dict[str, FirstFiles] = dict(previous.get(OUTPUT, {}))
+        self.record = _mark_filled(previous.get(OUTPUT, {}))
         """By volume. An entry outlives its service, as the volume does."""
         self._pending: list[pulumi.Output[None]] = []
         refusals = [
@@ -108,11 +109,10 @@ class Guard:
         return ""
 
     def _recall(self, key: str, volume: str) -> FirstFiles:
-        """Return a volume's record, without a hash if it has none or was never deployed."""
+        """Return a volume's record, or a new record without a hash."""
+        if volume in self.record:
+            return self.record[volume]
         is_deployed = volume in homes.list_volumes(self._get_deployed(key).source)
-        first = self.record.get(volume)
-        if first and (first["filled"] or is_deployed):
-            return {**first, "filled": True}
         mounted = sorted(mounts.index(self._model.services[key]))
         return {"hash": "", "mounts": mounted, "filled": is_deployed}
 
@@ -160,6 +160,18 @@ class Guard:
             for release in stored.releases
             if not release.services.get(name, running).has_source(running.source)
         ]
+
+
+def _mark_filled(record: Mapping[str, FirstFiles]) -> dict[str, FirstFiles]:
+    """Mark the volumes that a service has mounted, and forget the others."""
+    specs = [
+        state.get("spec", {}) for state in last_update.list_states(sdk.Service.token)
+    ]
+    return {
+        volume: {**first, "filled": True}
+        for volume, first in record.items()
+        if first["filled"] or any(volume in homes.list_volumes(spec) for spec in specs)
+    }
 
 
 async def _require_digest(

@@ -1,0 +1,288 @@
+"""A release runs its own files, or is refused before it changes anything."""
+
+import pytest
+
+from azure_swarm.components.swarm import hidden_code
+from azure_swarm.engine_api import homes
+from azure_swarm.providers.swarm.transport import image_configs
+from tests.team import outages, released_version
+from tests.team.data_story import UP, service
+from tests.team.lab import WEB
+
+_APP = "FROM scratch\nWORKDIR /app\nCOPY . .\n"
+_HIDING = f"{_APP}VOLUME /app\n"
+_REFUSAL = "hide the code of this release"
+_WARNING = "A release cannot replace the code there"
+_OUTDATED = "may already run outdated code, because release 1 had another image"
+_SEEDS = "Newer files of the image have no effect there"
+_EPHEMERAL = {"labels": {"azure-swarm.ephemeral": "/app"}}
+_PROMOTE = "promote --from test -s prod --yes"
+_MIGRATE = {"build": "job", "deploy": {"mode": "replicated-job"}}
+_FILES = {"job/Dockerfile": _APP, "job/version": "v1"}
+
+
+def _create(lab, dockerfile=_HIDING, stacks=("dev",)):
+    ada = lab.start({"migrate": _MIGRATE, "web": WEB}, _FILES, stacks)
+    ada.write("web/Dockerfile", dockerfile)
+    ada.commit()
+    return ada
+
+
+def _deploy(lab, dockerfile=_HIDING):
+    ada = _create(lab, dockerfile)
+    ada.must(UP)
+    return ada
+
+
+def _change(ada, version):
+    ada.write("web/version", version)
+    ada.write("job/version", version.replace("broken", "v0"))
+    ada.commit()
+
+
+def _mount(ada, *volumes, deploy=None):
+    web = service(*volumes, build="web", deploy=deploy)
+    named = {mount.partition(":")[0]: {} for mount in volumes if ":" in mount}
+    ada.compose({"migrate": _MIGRATE, "web": web}, volumes=named)
+    ada.commit()
+
+
+def _refuse(lab, run, line=UP, stack="dev"):
+    """Return the output of a command that is refused without a change to a service or job."""
+    before = repr(lab.specs(stack)), lab.tasks("notes_migrate", stack, "complete")
+    result = run(line)
+    assert result.code != 0
+    assert _REFUSAL in result.text
+    after = repr(lab.specs(stack)), lab.tasks("notes_migrate", stack, "complete")
+    assert after == before
+    return result.text
+
+
+def _follow_advice(lab, ada):
+    """Deploy the advised label and volume, and check that the uploads stay."""
+    volumes = lab.machines["dev"].volumes
+    uploads = volumes.put_on_disk("notes_web.app", "media")
+    _mount(ada, "media:/app/media", deploy=_EPHEMERAL)
+
+    assert "its first image" not in ada.must(UP).text
+
+    assert homes.list_volumes(lab.specs()["notes_web"]) == ["notes_media"]
+    assert volumes.read("notes_web", "/app/media")[:1] == uploads
+
+
+def test_changed_code_is_refused_until_the_advice_is_followed(fast_lab):
+    ada = _create(fast_lab)
+    assert _WARNING in ada.must(UP).text
+    _change(ada, "v2")
+
+    _refuse(fast_lab, ada.run)
+    assert (
+        "Service 'notes_web' has the volume 'notes_web.app' at /app, which keeps the files "
+        "of its first image. It would hide the code of this release. To use each release's "
+        "files, add 'azure-swarm.ephemeral: /app' to the service's deploy.labels. In the "
+        "same update, mount a new named volume at each folder inside /app where this "
+        "service has stored data, such as uploads: 'up' copies the files there. To keep "
+        "the old files instead, mount a named volume at /app."
+    ) in _refuse(fast_lab, ada.clone("bob").run)
+    _follow_advice(fast_lab, ada)
+
+    assert fast_lab.running() == {"migrate": "v2", "web": "v2"}
+
+
+def test_plain_pulumi_is_refused_before_it_builds_or_adds_a_host(lab):
+    ada = _deploy(lab)
+    hosts = set(lab.machines["dev"].all)
+    ada.set("dev", workers="1")
+    _change(ada, "v2")
+
+    _refuse(lab, ada.pulumi, "up -s dev --yes --skip-preview")
+
+    assert "v2" not in ada.builds
+    assert set(lab.machines["dev"].all) == hosts
+
+
+def test_a_named_volume_at_the_same_path_keeps_the_old_files(fast_lab):
+    ada = _deploy(fast_lab)
+    volumes = fast_lab.machines["dev"].volumes
+    rows = volumes.read("notes_web")
+    _change(ada, "v2")
+    _mount(ada, "site:/app")
+
+    assert "its first image" not in ada.must(UP).text
+
+    assert volumes.read("notes_web")[: len(rows)] == rows != []
+
+
+def test_data_folders_allow_releases_and_changed_seed_files_only_warn(fast_lab):
+    ada = _create(fast_lab, f"{_APP}VOLUME /app/var/ /app/uploads /data\n")
+    ada.write("web/uploads/logo", "first")
+    _mount(ada, "/app/node_modules")
+    ada.must(UP)
+
+    _change(ada, "v2")
+    assert "its first image" not in ada.must(UP).text
+
+    ada.write("web/uploads/logo", "second")
+    assert (
+        f"uploads, which keeps the files of its first image. {_SEEDS}"
+        in ada.must(UP).text
+    )
+
+
+def test_an_inherited_volume_refuses_only_changes_inside_it(fast_lab):
+    config = {"Volumes": {"/var/www/html": {}}, "WorkingDir": "/var/www/html"}
+    ada = _create(fast_lab, "FROM wordpress\nCOPY php.ini /\nCOPY version themes/\n")
+    ada.write("web/php.ini", "first")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(image_configs, "_ask_local_engine", lambda _image: config)
+        ada.must(UP)
+
+    ada.write("web/php.ini", "second")
+    ada.must(UP)
+
+    _change(ada, "v2")
+    assert "ephemeral: /var/www/html" in _refuse(fast_lab, ada.run)
+
+
+def _release_to_test_alone(ada):
+    """Release v2 with the label, which the checkout then loses again."""
+    _mount(ada, deploy=_EPHEMERAL)
+    _change(ada, "v2")
+    ada.must(f"{UP} -s test")
+    _mount(ada)
+
+
+def test_a_promotion_is_judged_by_its_image_and_not_by_the_checkout(fast_lab):
+    ada = _create(fast_lab, stacks=("test", "prod"))
+    ada.must(f"{UP} -s test")
+    ada.must(_PROMOTE)
+    _release_to_test_alone(ada)
+    ada.must(f"{UP} -s prod")
+
+    _change(ada, "v1")
+    _refuse(fast_lab, ada.run, _PROMOTE, "prod")
+
+    _mount(ada, deploy=_EPHEMERAL)
+    ada.must(_PROMOTE)
+    assert fast_lab.running("prod")["web"] == "v2"
+
+
+@pytest.mark.long
+def test_a_promotion_that_changes_other_files_is_deployed(fast_lab):
+    dockerfile = (
+        "FROM scratch\nWORKDIR /app\nCOPY main .\nCOPY version /\nVOLUME /app\n"
+    )
+    ada = _create(fast_lab, dockerfile, ("test", "prod"))
+    ada.write("web/main", "unchanged")
+
+    for version in ("v1", "v2"):
+        _change(ada, version)
+        ada.must(f"{UP} -s test")
+        ada.must(_PROMOTE)
+
+    assert fast_lab.running("prod")["web"] == "v2"
+
+
+@pytest.mark.long
+def test_a_stack_that_follows_another_refuses_only_a_new_image(lab):
+    ada = _create(lab, stacks=("test", "prod"))
+    ada.set("prod", imagesFrom="test")
+    for stack in ("test", "prod", "prod"):
+        ada.must(f"{UP} -s {stack}")
+
+    _release_to_test_alone(ada)
+
+    _refuse(lab, ada.run, "preview -s prod", "prod")
+    _refuse(lab, ada.pulumi, "up -s prod --yes --skip-preview", "prod")
+
+
+@pytest.mark.long
+def test_commands_that_keep_the_image_are_not_refused(fast_lab, monkeypatch):
+    bob = _deploy(fast_lab).clone("bob")
+    _change(bob, "v2")
+    outages.Outages(fast_lab, monkeypatch).hang("manager-0")
+
+    bob.must("recover manager-0 --yes")
+    bob.must(f"{UP} --keep-images")
+    _refuse(fast_lab, bob.run)
+
+    _change(bob, "v1")
+    bob.write("web/untracked", "")
+    bob.must(UP)
+
+
+@pytest.mark.long
+def test_a_failed_first_build_has_not_filled_the_volume(lab):
+    ada = _create(lab)
+    _change(ada, "typo")
+    assert ada.run(UP).code != 0
+
+    _change(ada, "v2")
+    ada.must(UP)
+
+
+@pytest.mark.long
+def test_a_crashed_first_task_has_filled_the_volume(lab):
+    ada = _create(lab)
+    _change(ada, "broken")
+    assert ada.run(UP).code != 0
+
+    _change(ada, "v2")
+    _refuse(lab, ada.run)
+
+
+@pytest.mark.long
+def test_a_removed_service_does_not_return_with_its_old_code(fast_lab):
+    ada = _deploy(fast_lab)
+    ada.compose({"migrate": _MIGRATE})
+    ada.must(UP)
+
+    _mount(ada)
+    _change(ada, "v2")
+
+    _refuse(fast_lab, ada.run)
+
+
+@pytest.mark.long
+def test_files_that_only_a_command_writes_cause_a_warning(fast_lab):
+    ada = _deploy(
+        fast_lab, "FROM scratch\nWORKDIR /app\nRUN git clone a .\nVOLUME /app\n"
+    )
+    _change(ada, "v2")
+
+    assert _SEEDS in ada.must(UP).text
+
+
+def test_a_stack_without_hashes_is_told_of_outdated_code(fast_lab):
+    ada = _create(fast_lab)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(hidden_code.Guard, "_check", lambda *_arguments: "")
+        ada.must(UP)
+        _change(ada, "v2")
+        ada.must(UP)
+
+    assert _OUTDATED in ada.must(UP).text
+    assert _OUTDATED in ada.must("preview").text
+    _change(ada, "v3")
+    _refuse(fast_lab, ada.run)
+
+
+@pytest.mark.long
+def test_a_stack_of_0_3_0_can_be_rolled_back_and_repaired(lab, tmp_path):
+    old = released_version.ReleasedVersion("b2562df", tmp_path / "old")
+    files = {**_FILES, "web/Dockerfile": _HIDING}
+    ada = old.start(lab, {"migrate": _MIGRATE, "web": WEB}, files=files)
+    for version in ("v1", "v2"):
+        _change(ada, version)
+        old.must(ada, UP)
+    tasks = lab.tasks("notes_web")
+
+    assert _OUTDATED in ada.must(UP).text
+    assert lab.tasks("notes_web") == tasks
+    ada.must("rollback --yes")
+    ada.must(UP)
+    _change(ada, "v3")
+    _refuse(lab, ada.run)
+    _follow_advice(lab, ada)
+
+    assert lab.running()["web"] == "v3"

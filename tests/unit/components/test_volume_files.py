@@ -1,0 +1,131 @@
+"""Which files of a build a volume hides, and whether they are code or seed files."""
+
+import subprocess
+
+import pytest
+
+from azure_swarm import compose
+from azure_swarm.components.swarm import volume_files
+
+_APP = "FROM python\nWORKDIR /app\nCOPY . .\n"
+_BUILD = "FROM golang AS build\nWORKDIR /src\nCOPY src .\nRUN make\nFROM scratch\n"
+_SERVER = (
+    f'{_BUILD}COPY --from=build /out/server /server\nCMD ["/server", "/data/db"]\n'
+)
+_SOURCE = "src/main.py"
+_SEED = "seed/first.txt"
+CODE = {
+    "whole context": ("FROM python\nCOPY . /app\nCOPY start /", "/app"),
+    "parent folder": ("FROM python\nCOPY . /srv/app", "/srv"),
+    "working directory": ("FROM node\nWORKDIR /data\nCOPY src/*.py ./", "/data"),
+    "command": (f"{_APP}CMD /usr/bin/python src/main.py", "/app/src"),
+    "theme": (
+        "FROM wordpress\nCOPY start /\nCOPY src /var/www/html/a",
+        "/var/www/html",
+    ),
+    "inherited directory": ("FROM wordpress\nCOPY src themes/a", "/var/www/html"),
+    "nowhere else": ("FROM nginx\nCOPY start /etc/nginx/\nCOPY src /site", "/site"),
+    "through a stage": (f"{_BUILD}COPY --from=build /src /app", "/app"),
+    "compiled": (f"{_BUILD}COPY --from=build /out/server /app/", "/app"),
+    "numbered stage": (f"{_BUILD}COPY --from=0 /src/dist /site", "/site"),
+    "mounted context": (
+        "FROM golang\nRUN --mount=target=. make\nFROM scratch\nCOPY --from=0 /a /app/",
+        "/app",
+    ),
+}
+SEEDS = {
+    "inside the code": (_APP, "/app/seed"),
+    "beside the code": (f"{_APP}COPY seed /data", "/data"),
+    "beside a script": ("FROM python\nCOPY src/main.py /\nCOPY seed /data", "/data"),
+    "beside a binary": (f"{_SERVER}COPY seed /data", "/data"),
+    "directory of a binary": (f"{_SERVER}WORKDIR /data\nCOPY seed .", "/data"),
+    "through a stage": (f"{_APP}FROM python\nCOPY --from=0 /app /app", "/app/seed"),
+    "database": ("FROM redis\nWORKDIR /data\nCOPY seed .", "/data"),
+}
+
+
+@pytest.fixture
+def read(tmp_path):
+    """A function that returns the files of a Dockerfile at a path."""
+    for name in (_SOURCE, _SEED, "start"):
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text("first")
+
+    def read(dockerfile, path, mounted=(), service="build: ."):
+        (tmp_path / "Dockerfile").write_text(dockerfile)
+        file = tmp_path / "compose.yaml"
+        file.write_text(f"services:\n  web:\n    {service}\n")
+        model = compose.convert(compose.load([file], "notes", environment={}))
+        model.image_volumes.workdirs["wordpress"] = "/var/www/html"
+        return volume_files.VolumeFiles(model, "web", path, mounted)
+
+    return read
+
+
+def _notices_edit(files, file):
+    before = files.hash()
+    file.write_text("second")
+    return files.hash() != before
+
+
+@pytest.mark.parametrize("case", CODE)
+def test_a_change_of_code_is_noticed(read, tmp_path, case):
+    files = read(*CODE[case])
+
+    assert files.is_code
+    assert _notices_edit(files, tmp_path / _SOURCE)
+
+
+@pytest.mark.parametrize("case", SEEDS)
+def test_seed_files_are_not_code(read, tmp_path, case):
+    files = read(*SEEDS[case])
+
+    assert not files.is_code
+    assert not _notices_edit(files, tmp_path / _SOURCE)
+    assert _notices_edit(files, tmp_path / _SEED)
+
+
+@pytest.mark.parametrize("path", ["/app/var", "/app/uploads", "/data", "/application"])
+def test_a_folder_that_the_context_does_not_have_hides_nothing(read, path):
+    files = read(_APP, path)
+
+    assert (files.is_code, files.sources) == (False, set())
+
+
+def test_an_empty_folder_from_the_build_stage_is_not_code(read):
+    assert not read(f"{_SERVER}COPY --from=build /data /data", "/data").is_code
+
+
+def test_the_command_of_the_compose_file_counts(read):
+    service = "{build: ., command: python src/main.py}"
+
+    assert read(_APP, "/app/src", service=service).is_code
+    assert not read(_APP, "/app/src").is_code
+
+
+def test_files_in_a_deeper_mount_do_not_count(read, tmp_path):
+    assert not _notices_edit(read(_APP, "/app", ["/app/seed"]), tmp_path / _SEED)
+    assert not read(*CODE["parent folder"], ["/srv/app"]).is_code
+
+
+@pytest.mark.parametrize("name", ["compose.yaml", "Dockerfile"])
+def test_deployment_files_are_not_code(read, tmp_path, name):
+    assert not _notices_edit(read(_APP, "/app"), tmp_path / name)
+
+
+@pytest.mark.parametrize(("source", "counts"), [(".", False), ("src", True)])
+def test_untracked_files_count_only_if_a_copy_names_them(
+    read, tmp_path, source, counts
+):
+    files = read(f"FROM nginx\nCOPY {source} /site", "/site")
+    subprocess.run(["git", "init", "--quiet"], cwd=tmp_path, check=True)
+    subprocess.run(["git", "add", "start"], cwd=tmp_path, check=True)
+
+    assert _notices_edit(files, tmp_path / _SOURCE) == counts
+
+
+@pytest.mark.parametrize(("case", "counts"), [("compiled", True), ("command", False)])
+def test_build_arguments_count_only_for_compiled_files(read, case, counts):
+    other = read(*CODE[case], service="build: {context: ., args: [MODE=fast]}")
+
+    assert (other.hash() != read(*CODE[case]).hash()) == counts
