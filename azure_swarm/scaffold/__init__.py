@@ -7,9 +7,11 @@ compose_files  finds the compose files, and chooses those to deploy
 choices        chooses the name and the region, and asks questions
 draft          tries the application with its override file before anything is written
 adaptation     decides the override file's entries, with `kinds`, `mounts` and `images`
-suggestions    finds the remaining risks and their remedies, with `development`
+local_mounts   lists the mounts of local paths
+contents       proves or asks whether they hold code, configuration or data
+removals       finds the mounts that an existing override file should not remove
+development    finds debug settings and development servers
 build_risks    finds the files and variables that a build is missing
-upstreams      finds the hosts that nginx cannot resolve
 override       formats the override file
 ports          chooses the public ports
 shapes         chooses the hosts

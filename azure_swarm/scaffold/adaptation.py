@@ -2,7 +2,7 @@
 
 import copy
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 
 from azure_swarm import compose
 from azure_swarm.compose import aliases, model
@@ -11,46 +11,64 @@ from azure_swarm.scaffold.kinds import Kind
 from azure_swarm.scaffold.override import Entry
 
 _PROFILE = "development"
+_HOST_VARIABLE = re.compile("(?i)HOST|SERVER|ADDR|SMTP")
 _JOB = "replicated-job"
 
 
 def plan(project: compose.Project, ask: choices.Ask) -> override.Adaptation:
     """Return the entries that a loaded project needs. An adapted project needs none."""
-    found = {name: kinds.find_kind(project, name) for name in project.services}
-    disabled = {
-        name: kind
-        for name, kind in found.items()
-        if kind and _is_unwanted(name, kind, ask)
-    }
-    if len(disabled) == len(found):
-        # The team wants to deploy exactly these services.
-        disabled = {}
+    adaptation = override.Adaptation()
+    # A team that has only tools wants to deploy them.
+    has_application = not all(map(kinds.is_tool, project.services.values()))
+    disabled = []
+    for name in project.services if has_application else ():
+        if _choose_kind(project, name, ask, adaptation) is Kind.DEVELOPMENT:
+            disabled.append(name)
+
     remaining = copy.copy(project)
     remaining.services = {
         name: keys for name, keys in project.services.items() if name not in disabled
     }
-
-    adaptation = mounts.plan(remaining, ask)
-    for name, kind in disabled.items():
-        adaptation.entries += _disable(remaining, name, kind)
+    for name in disabled:
         adaptation.warnings += _list_callers(remaining, name)
-    for name in remaining.services:
-        if found[name] in (Kind.MIGRATION, Kind.SETUP):
-            adaptation.entries += _make_job(remaining, name, found[name], ask)
+    mounts.adapt(remaining, ask, adaptation)
     adaptation.entries += _add_aliases(remaining)
-    adaptation.entries += _create_external_networks(remaining)
     return adaptation
 
 
-def _is_unwanted(name: str, kind: Kind, ask: choices.Ask) -> bool:
-    if kind in (Kind.TEST, Kind.SEED):
-        return ask(f"Service '{name}' looks like {kind.value}. Disable it?", True)
-    return kind is Kind.TOOL
+def _choose_kind(
+    project: compose.Project,
+    name: str,
+    ask: choices.Ask,
+    adaptation: override.Adaptation,
+) -> Kind | None:
+    """Add the entries of a tool or a doubtful service, and return its kind if that is known."""
+    if kinds.is_tool(project.services[name]):
+        adaptation.entries += _disable(project, name)
+        return Kind.DEVELOPMENT
+    suggestion = kinds.suggest(project, name)
+    if suggestion is None:
+        return None
+    question = f"Is '{name}' a server, a job that exits, or only for development?"
+    answer = choices.select(ask, question, list(Kind), suggestion)
+    entries = {
+        Kind.SERVER: [Entry(("services", name, "deploy", "mode"), "replicated")],
+        Kind.JOB: list(_make_job(project, name)),
+        Kind.DEVELOPMENT: list(_disable(project, name)),
+    }
+    if answer:
+        adaptation.entries += entries[answer]
+    else:
+        adaptation.entries += override.deactivate(entries[suggestion])
+        adaptation.open_choices.append(
+            f"{question} Suggested: {suggestion}. Without an answer, it is deployed as written."
+        )
+    return answer
 
 
-def _disable(project: compose.Project, name: str, kind: Kind) -> Iterator[Entry]:
-    """List the entries that disable a service, which `project` no longer contains."""
-    reason = f"The service is disabled, because it looks like {kind.value}."
+def _disable(project: compose.Project, name: str) -> Iterator[Entry]:
+    """List the entries that disable a service, and that let others start without it."""
+    reason = "The service is disabled, because it is for development."
     yield Entry(("services", name, "profiles"), [_PROFILE], reason)
     for other in project.services:
         if condition := project.dependencies.get(other, {}).get(name):
@@ -59,68 +77,33 @@ def _disable(project: compose.Project, name: str, kind: Kind) -> Iterator[Entry]
 
 
 def _list_callers(project: compose.Project, disabled: str) -> Iterator[str]:
-    """Warn of the environment variables that still name a disabled service as a host."""
+    """Warn of the services and environment variables that still use a disabled service."""
     host = re.compile(rf"(^|//|@){re.escape(disabled)}($|:\d|/)")
     uses = [
         f"{variable} of {name}"
         for name, service in project.services.items()
         for variable, value in service.get("environment", {}).items()
-        if host.search(value or "") and (value != disabled or _names_host(variable))
+        if host.search(value or "")
+        if value != disabled or _HOST_VARIABLE.search(variable)
     ]
+    needs = project.dependencies
+    uses += [name for name in project.services if disabled in needs.get(name, {})]
     if uses:
         yield (
-            f"Service '{disabled}' is disabled, so connections to it fail. Set another "
-            f"host in the override file for: {', '.join(uses)}."
+            f"Service '{disabled}' is disabled, so connections to it fail, and an nginx that "
+            f"names it does not start. Check these users of it: {', '.join(uses)}."
         )
 
 
-def _names_host(variable: str) -> bool:
-    return bool(re.search("HOST|SERVER|ADDR|SMTP", variable.upper()))
-
-
-def _make_job(
-    project: compose.Project, name: str, kind: Kind | None, ask: choices.Ask
-) -> Iterator[Entry]:
-    """List the entries that make a service a job, and that let its application wait for it."""
-    service = project.services[name]
-    if kind is None or service.get("deploy", {}).get("mode"):
-        return
-    if not ask(f"Service '{name}' looks like {kind.value}. Run it as a job?", True):
-        return
+def _make_job(project: compose.Project, name: str) -> Iterator[Entry]:
+    """List the entries that make a service a job."""
     reason = (
-        f"The service is a job, because it looks like {kind.value}. "
-        "It runs to completion whenever its image or configuration changes."
+        "The service is a job, which runs whenever its image or configuration changes. To let "
+        "a service wait for it, use depends_on with condition: service_completed_successfully."
     )
     yield Entry(("services", name, "deploy", "mode"), _JOB, reason)
-    if not service.get("restart", "").startswith(("no", "on-failure")):
+    if not project.services[name].get("restart"):
         yield Entry(("services", name, "restart"), "no")
-    if kind is not Kind.MIGRATION:
-        return
-
-    earlier = _list_dependencies(project, name)
-    for other, keys in project.services.items():
-        has_same_code = _identify_code(keys) == _identify_code(service)
-        is_job = kinds.find_kind(project, other) is not None
-        is_ordered = other in earlier or name in project.dependencies.get(other, {})
-        if has_same_code and not is_job and not is_ordered:
-            condition = {"condition": "service_completed_successfully"}
-            reason = f"A release waits for the job '{name}'."
-            yield Entry(("services", other, "depends_on", name), condition, reason)
-
-
-def _identify_code(service: dict[str, object]) -> object:
-    build = service.get("build")
-    return build["context"] if isinstance(build, dict) else service.get("image")
-
-
-def _list_dependencies(project: compose.Project, name: str) -> Collection[str]:
-    """List the services that a service waits for, directly or indirectly."""
-    found = [name]
-    for service in found:
-        found += [
-            key for key in project.dependencies.get(service, {}) if key not in found
-        ]
-    return found
 
 
 def _add_aliases(project: compose.Project) -> Iterator[Entry]:
@@ -129,20 +112,8 @@ def _add_aliases(project: compose.Project) -> Iterator[Entry]:
             f"Other services connect to {', '.join(missing)}. A swarm resolves aliases, "
             "but not container names or links."
         )
-        for network in project.services[name].get("networks") or [
-            model.DEFAULT_NETWORK
-        ]:
+        networks = project.services[name].get("networks") or [model.DEFAULT_NETWORK]
+        for network in networks:
             path = ("services", name, "networks", network, "aliases")
             yield Entry(path, missing, reason)
             reason = ""
-
-
-def _create_external_networks(project: compose.Project) -> Iterator[Entry]:
-    for key in project.list_used_networks():
-        network = project.networks.get(key, {})
-        if network.get("external") and network["name"] != "host":
-            reason = (
-                "The network is created, because a new swarm has no external networks."
-            )
-            yield Entry(("networks", key, "external"), False, reason)
-            yield Entry(("networks", key, "name"), override.escape(network["name"]))

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from azure_swarm import compose
 from azure_swarm.compose import dockerfiles
-from azure_swarm.engine_api import Service, databases, homes
-from azure_swarm.scaffold import ignores, review, trial
+from azure_swarm.engine_api import Service, databases
+from azure_swarm.scaffold import ignores, local_mounts, review, trial
 
 _SQLITE_SETTING = (
     r"backends\.sqlite3|adapter: *sqlite3|provider *= *\"sqlite\"|UseSqlite"
@@ -17,6 +17,7 @@ _SQLITE_VALUE = re.compile(r"(?i)\bsqlite|=file:")
 _BUILD_TIME_VARIABLE = re.compile(
     r"(?m)^(?:export +)?((?:VITE|NEXT_PUBLIC|REACT_APP)_\w+)"
 )
+_OUTPUT = re.compile(r".*/(\.next|\.nuxt|bin|build|dist|obj|packs|target)")
 _SQL_SERVERS = ("MySQL", "PostgreSQL", "SQL Server", "Oracle")
 
 
@@ -30,7 +31,7 @@ def list_warnings(application: trial.Application) -> list[str]:
         warnings += _check_sources(build, shown)
         warnings += _check_dotenv(build, shown)
         warnings += _check_sqlite(application.model, name, build)
-        warnings += _check_shared_output(application.model, name)
+        warnings += _check_output(application.model, name)
     return list(dict.fromkeys(warnings))
 
 
@@ -86,17 +87,12 @@ def _check_sqlite(
             )
 
 
-def _check_shared_output(model: compose.StackSpec, name: str) -> Iterator[str]:
-    """Warn if a job's image fills a volume, which Docker does only while it is empty."""
-    service = Service(model.services[name])
-    has_command = (
-        service.container.get("Args")
-        or dockerfiles.read_stage(model.builds[name]).command
-    )
-    for mount in service.volumes:
-        if service.is_job and not has_command and homes.is_cache(mount["Target"]):
+def _check_output(model: compose.StackSpec, name: str) -> Iterator[str]:
+    """Warn of volumes for build output, because Docker fills a volume only while it is empty."""
+    for mount in Service(model.services[name]).volumes:
+        target = mount["Target"]
+        if _OUTPUT.fullmatch(target) or local_mounts.PACKAGES.fullmatch(target):
             yield (
-                f"Volume '{mount['Source']}' gets the files of '{name}' only once, so later "
-                "releases serve the first version. Give the job a command that copies its "
-                "files, and mount the volume at another path."
+                f"The volume at {target} of '{name}' gets the image's files only once, so later "
+                "releases serve the first version, unless a command writes them again."
             )

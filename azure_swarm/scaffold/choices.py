@@ -1,16 +1,18 @@
-"""Chooses the name and the region of a new project, and asks yes-or-no questions."""
+"""Chooses the name and the region of a new project, and asks questions."""
 
 import difflib
+import os
 import pathlib
 import re
 import sys
 import unicodedata
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from typing import TypeVar
 
 import yaml
 
 from azure_swarm import compose, hints, operate
-from azure_swarm.compose import loader
+from azure_swarm.compose import loader, local_folders
 
 _LONGEST_NAME = 31
 # Providers read the settings under their names, and the last two are our applications.
@@ -18,31 +20,62 @@ _RESERVED = ("azure-native", "docker", "pulumi", "swarm", "monitoring", "sites")
 CLOSED_REGION = "westeurope"
 """Azure accepts no new customers there."""
 
-
-Ask = Callable[[str, bool], bool]
-"""Answers a yes-or-no question, given the safe answer."""
-
-
-def ask_on_terminal(question: str, safe: bool) -> bool:
-    """Ask the user if there is a terminal. Without one, or without an answer, return `safe`."""
-    while sys.stdin.isatty():
-        print(
-            f"{question} [{'Y/n' if safe else 'y/N'}] ",
-            end="",
-            file=sys.stderr,
-            flush=True,
-        )
-        answer = sys.stdin.readline().strip().lower()
-        if not answer:
-            break
-        if answer in ("y", "yes", "n", "no"):
-            return answer.startswith("y")
-    return safe
+Ask = Callable[[str], str | None]
+"""Returns the line that the user types after a prompt, or None if nobody answers."""
+_Option = TypeVar("_Option", bound=str)
 
 
-def assume_safe(_question: str, safe: bool) -> bool:
-    """Return the safe answer without asking."""
-    return safe
+def ask_on_terminal(prompt: str) -> str | None:
+    """Ask the user. Return None without a terminal, or at the end of its input."""
+    if not sys.stdin.isatty():
+        return None
+    print(prompt, end=" ", file=sys.stderr, flush=True)
+    line = sys.stdin.readline()
+    return line.strip() if line else None
+
+
+def ask_nobody(_prompt: str) -> None:
+    """Leave a question unanswered."""
+
+
+def select(
+    ask: Ask, question: str, options: Sequence[_Option], suggestion: _Option
+) -> _Option | None:
+    """Ask until the answer is the start of one option. Enter accepts the suggestion."""
+    while answer := ask(f"{question}\n  {'/'.join(options)} [{suggestion}]:"):
+        matches = [option for option in options if option.startswith(answer.lower())]
+        if len(matches) == 1:
+            return matches[0]
+    return None if answer is None else suggestion
+
+
+def confirm(ask: Ask, question: str, safe: bool) -> bool:
+    """Ask a yes-or-no question. Without an answer, return `safe`."""
+    default = "yes" if safe else "no"
+    return (select(ask, question, ["yes", "no"], default) or default) == "yes"
+
+
+def select_folders(
+    ask: Ask, question: str, root: pathlib.Path, suggestion: list[pathlib.Path]
+) -> list[pathlib.Path] | None:
+    """Ask until the answer lists folders inside `root`. Enter accepts the suggestion."""
+
+    def accept(folder: pathlib.Path) -> bool:
+        if root not in folder.parents or os.path.isfile(folder):
+            print(f"{folder} is not a folder inside {root}.", file=sys.stderr)
+            return False
+        is_known = os.path.isdir(folder) or folder in suggestion
+        return is_known or confirm(ask, f"{folder} does not exist yet. Use it?", False)
+
+    default = local_folders.join_names(suggestion, root) or "none"
+    while answer := ask(f"{question}\n  paths with commas, or none [{default}]:"):
+        names = [] if answer.lower() == "none" else answer.split(",")
+        folders = [
+            pathlib.Path(os.path.normpath(root / name.strip())) for name in names
+        ]
+        if all(map(accept, folders)):
+            return folders
+    return None if answer is None else suggestion
 
 
 def choose_name(given: str, file: pathlib.Path, folder: pathlib.Path) -> str:
@@ -74,11 +107,7 @@ def read_regions() -> dict[str, bool]:
 
 def choose_region(given: str) -> str:
     """Return a region as Azure spells it. If none is given, ask on a terminal."""
-    if not given and sys.stdin.isatty():
-        print("Azure region, such as swedencentral: ", end="", file=sys.stderr)
-        sys.stderr.flush()
-        given = sys.stdin.readline().strip()
-
+    given = given or ask_on_terminal("Azure region, such as swedencentral:") or ""
     # Azure's portal shows "(Europe) Sweden Central".
     region = re.sub(r"^\(.*\)|[\s_-]", "", given.lower())
     regions = read_regions()

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from azure_swarm import compose, hints, operate
-from azure_swarm.compose import documents, local_folders
+from azure_swarm.compose import characters, documents, local_folders
 from azure_swarm.operate import projects
 from azure_swarm.scaffold import choices, ignores, override, trial
 
@@ -18,7 +18,7 @@ _NAME = re.compile(
 _PRODUCTION = re.compile(r"(^|[/._-])prod(uction)?[/._-]")
 _DEPLOYMENT = re.compile(r"[._-]deploy[._-]")
 _OVERRIDE = re.compile(r"(docker-)?compose\.override\.ya?ml")
-_SERVICES = re.compile(rb"^(\xef\xbb\xbf)?(services|include)\s*:", re.MULTILINE)
+_SERVICES = re.compile(r"^(services|include)\s*:", re.MULTILINE)
 _SKIPPED = (
     ".devcontainer",
     ".git",
@@ -53,7 +53,8 @@ def _walk(root: pathlib.Path) -> Iterator[pathlib.Path]:
 
 def _has_services(file: pathlib.Path) -> bool:
     try:
-        return bool(_SERVICES.search(documents.read_bytes(file)))
+        text = characters.decode(documents.read_bytes(file), file)
+        return bool(_SERVICES.search(text))
     except compose.ComposeError:
         return False
 
@@ -133,7 +134,8 @@ def _combine(
     has_override = any(map(_OVERRIDE.fullmatch, os.listdir(default.parent)))
     question = f"Is {production.name} meant to be merged over {default.name}?"
     is_layered = has_override and _list_services(production) < _list_services(default)
-    return [default, production] if ask(question, is_layered) else [production]
+    is_merged = choices.confirm(ask, question, is_layered)
+    return [default, production] if is_merged else [production]
 
 
 def _list_services(file: pathlib.Path) -> set[str]:

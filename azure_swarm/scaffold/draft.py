@@ -12,12 +12,11 @@ from azure_swarm.scaffold import (
     adaptation,
     build_risks,
     choices,
-    mounts,
+    development,
     override,
     ports,
-    suggestions,
+    removals,
     trial,
-    upstreams,
 )
 
 _T = TypeVar("_T")
@@ -25,14 +24,17 @@ _T = TypeVar("_T")
 
 @dataclasses.dataclass
 class Draft:
-    """An application, as it is with the entries that `init` would add."""
+    """An application, as it is with the entries that `init` would add, even the pending ones."""
 
     application: trial.Application
     files: list[pathlib.Path]
     """The given compose files, followed by the temporary override file."""
-    entries: list[override.Entry]
-    warnings: list[str]
-    data_folders: list[pathlib.Path]
+    changes: override.Adaptation
+
+    @property
+    def entries(self) -> list[override.Entry]:
+        """The entries of the override file."""
+        return [*self.changes.entries, *override.deactivate(self.changes.pending)]
 
 
 def create(
@@ -58,9 +60,8 @@ def create(
     merged = [*files, scratch / override.FILE]
 
     def read_adapted() -> trial.Application:
-        merged[-1].write_text(
-            override.format_entries(changes.entries), encoding="utf-8"
-        )
+        text = override.format_entries([*changes.entries, *changes.pending])
+        merged[-1].write_text(text, encoding="utf-8")
         return allow_outside(lambda: trial.read(name, merged, settings))
 
     application = read_adapted()
@@ -70,14 +71,9 @@ def create(
         changes.entries += published
         application = read_adapted()
 
-    suggested = suggestions.plan(application)
-    warnings = [
-        *changes.warnings,
-        *suggested.warnings,
-        *build_risks.list_warnings(application),
-        *upstreams.list_warnings(application),
-    ]
+    changes.warnings += development.list_warnings(application.project)
+    changes.warnings += build_risks.list_warnings(application)
     if files[-1].match(f"{projects.FOLDER}/{override.FILE}") and files[:-1]:
-        warnings += mounts.list_hidden(trial.load(name, files[:-1], settings), project)
-    entries = [*changes.entries, *suggested.entries]
-    return Draft(application, merged, entries, warnings, changes.data_folders)
+        original = trial.load(name, files[:-1], settings)
+        changes.warnings += removals.list_warnings(original, project)
+    return Draft(application, merged, changes)

@@ -7,7 +7,7 @@ import subprocess
 from collections.abc import Iterable, Sequence
 
 from azure_swarm import compose, operate, user_files
-from azure_swarm.compose import dockerfiles, dockerignore
+from azure_swarm.compose import dockerfiles, dockerignore, local_folders
 
 Lines = dict[pathlib.Path, list[str]]
 """The lines that files lack."""
@@ -99,11 +99,23 @@ def plan_images(
             for path in inside
             if path not in ignored and not _is_wanted(project, context, file, path)
         ]
-        # The empty folder stays, because a new volume gets its owner.
         for path in _list_inside(top, data_folders):
             if f"{path}/file" not in ignored:
-                lines[file].append(f"{dockerignore.escape(path)}/*")
+                lines[file] += _exclude_data(top, path)
     return lines
+
+
+def _exclude_data(context: pathlib.Path, path: str) -> list[str]:
+    """Return the lines that exclude a folder's files, unless committed files must fill it."""
+    listing = ask_git(context, "ls-files", "-zco", "--exclude-standard", "--", path)
+    files = [pathlib.Path(name) for name in listing.split("\0") if name]
+    is_unknown = not ask_git(context, "rev-parse", "--git-dir")
+    if is_unknown or not all(map(local_folders.is_placeholder, files)):
+        return []
+    # The empty folders stay, because a new volume gets them and their owner.
+    nested = [str(file) for file in files if str(file.parent) != path]
+    exceptions = [f"!{dockerignore.escape(file)}" for file in nested]
+    return [f"{dockerignore.escape(path)}/*", *exceptions]
 
 
 def _is_wanted(

@@ -11,20 +11,6 @@ from azure_swarm.compose import dockerfiles, dockerignore
 from azure_swarm.scaffold import override
 from azure_swarm.scaffold.override import Entry
 
-CODE_SUFFIXES = (".py", ".js", ".mjs", ".ts", ".rb", ".php", ".jar", ".html")
-# A development image often copies only these, to install its dependencies.
-_NOT_CODE = (
-    ".yarn",
-    "bin",
-    "config",
-    "docker",
-    "patches",
-    "prisma",
-    "requirements",
-    "scripts",
-    "vendor",
-)
-
 
 def contains(
     project: compose.Project, name: str, path: pathlib.Path, target: str
@@ -40,22 +26,11 @@ def contains(
     if path != build.context and relative in dockerignore.Ignored(ignore_file):
         return False
 
-    stage = dockerfiles.read_stage(build)
-    service = project.services[name]
-    # A service that mounts its whole context at an unused path runs the image's code.
-    is_unused = path == build.context and target not in str(
-        [service.get(key) for key in ("working_dir", "command", "entrypoint")]
+    return any(
+        _is_same(copy.target / path.relative_to(build.context / copy.source), target)
+        for copy in dockerfiles.read_stage(build).copies
+        if path.is_relative_to(build.context / copy.source)
     )
-    for copy in stage.copies:
-        source = build.context / copy.source
-        if path.is_relative_to(source):
-            if is_unused or _is_same(copy.target / path.relative_to(source), target):
-                return True
-        elif source.is_relative_to(path) and _is_code(source, path):
-            mounted = f"{target}/{source.relative_to(path)}"
-            if is_unused or _is_same(copy.target, mounted):
-                return True
-    return False
 
 
 def _is_same(in_image: pathlib.PurePosixPath, target: str) -> bool:
@@ -65,28 +40,18 @@ def _is_same(in_image: pathlib.PurePosixPath, target: str) -> bool:
     return not in_image.parts or target.endswith(f"/{in_image}")
 
 
-def _is_code(source: pathlib.Path, folder: pathlib.Path) -> bool:
-    """True if a copied part of a folder is source code or build output, and not a manifest."""
-    if source.relative_to(folder).parts[0] in _NOT_CODE:
-        return False
-    is_output = (
-        not os.path.exists(source) and not source.suffix and "*" not in source.name
-    )
-    return os.path.isdir(source) or is_output or source.suffix in CODE_SUFFIXES
-
-
 def add_copies(
-    project: compose.Project, name: str, copies: Mapping[pathlib.Path, str]
+    project: compose.Project, name: str, copies: Mapping[str, pathlib.Path]
 ) -> Iterator[Entry]:
-    """List the entries of a build that adds local folders to a service's image."""
+    """List the entries of a build that adds local folders, given by target, to an image."""
     service = project.services[name]
     path = ("services", name, "build")
     build = dockerfiles.find_build(project, name)
-    if build and ("build" not in service or not read_dockerfile(build)):
+    if build and ("build" not in service or not _read_dockerfile(build)):
         # The service that builds this image adds the folders, or is refused.
         return
 
-    folders = [*copies, build.context] if build else list(copies)
+    folders = [*copies.values(), build.context] if build else list(copies.values())
     context = pathlib.Path(os.path.commonpath(folders))
     if build is None:
         text = f"FROM {service.get('image')}"
@@ -95,13 +60,14 @@ def add_copies(
         text = _continue_dockerfile(build, context)
         for key in sorted({"dockerfile", "target"} & service["build"].keys()):
             yield Entry((*path, key), None, tag=override.RESET)
-    yield Entry((*path, "context"), _write_path(project, context))
+    relative = os.path.relpath(context, project.directory)
+    yield Entry((*path, "context"), override.escape(relative))
 
     lines = [line for line in text.splitlines() if line.strip()]
     # On a laptop, the service can write to the mounted files.
-    user = find_user(project, name)
+    user = _find_user(project, name)
     owner = f"--chown={user} " if user else ""
-    for folder, target in copies.items():
+    for target, folder in copies.items():
         paths = [os.path.relpath(folder, context), target]
         lines.append(f"COPY {owner}{json.dumps(paths, ensure_ascii=False)}")
     yield Entry((*path, "dockerfile_inline"), override.escape("\n".join(lines)))
@@ -116,7 +82,20 @@ def _continue_dockerfile(build: compose.Build, context: pathlib.Path) -> str:
     return f"{text}\nFROM {build.target}" if build.target else text
 
 
-def find_user(project: compose.Project, name: str) -> str:
+def check_owner(
+    project: compose.Project, name: str, folder: pathlib.Path, target: str
+) -> Iterator[str]:
+    """Warn if a new volume belongs to root, because Docker takes the owner from the image."""
+    user = _find_user(project, name)
+    build = dockerfiles.find_build(project, name)
+    if user and not (build and "chown" in _read_dockerfile(build) and folder.is_dir()):
+        yield (
+            f"Service '{name}' runs as {user}, and may be unable to write to the volume at "
+            f"{target}. The image must contain that folder with this owner."
+        )
+
+
+def _find_user(project: compose.Project, name: str) -> str:
     """Return the user that a service runs as, or an empty string for root or if unknown."""
     build = dockerfiles.find_build(project, name)
     user = project.services[name].get("user") or (
@@ -126,13 +105,9 @@ def find_user(project: compose.Project, name: str) -> str:
     return str(user) if is_known and user not in ("root", "0") else ""
 
 
-def read_dockerfile(build: compose.Build) -> str:
+def _read_dockerfile(build: compose.Build) -> str:
     """Return the text of a build's Dockerfile, or an empty string if it is missing."""
     try:
         return dockerfiles.read_text(build)
     except OSError:
         return ""
-
-
-def _write_path(project: compose.Project, folder: pathlib.Path) -> str:
-    return override.escape(os.path.relpath(folder, project.directory))

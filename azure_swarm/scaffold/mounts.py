@@ -1,8 +1,9 @@
-"""Replaces the mounts of local folders, which the hosts of a swarm do not have."""
+"""Replaces the mounts of local paths, which the hosts of a swarm do not have.
 
-import dataclasses
-import enum
-import itertools
+The entries also store the answers: data is a volume, configuration is read-only, and the
+target of code has the label `ephemeral`.
+"""
+
 import os
 import pathlib
 import posixpath
@@ -11,407 +12,218 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.compose import (
-    conversion,
-    dockerfiles,
-    local_files,
-    local_folders,
-    model,
-)
+from azure_swarm.compose import dockerfiles, model
 from azure_swarm.engine_api import homes
-from azure_swarm.scaffold import choices, ignores, images, override
+from azure_swarm.scaffold import choices, contents, images, local_mounts, override
+from azure_swarm.scaffold.contents import Content
+from azure_swarm.scaffold.local_mounts import Mount
 from azure_swarm.scaffold.override import Entry
 
-_Volume = dict[str, Any]
-_DATA_NAME = re.compile(
-    r"uploads?|media(files)?|storage|logs?|backups?|([\w.]+[-_])?data|pgdata"
-)
-# Frameworks keep uploads in these folders of the source tree.
-_UPLOADS = ("storage/app", "storage", "uploads", "public/uploads", "media")
-_DEPENDENCIES = re.compile(
-    r".*/(\.?bundle|gems|\.m2|\.gradle|\.nuget|\.npm|site-packages|obj|bin|packs)(/.*)?"
-)
-_MANIFESTS = (
-    "Dockerfile",
-    "Gemfile",
-    "composer.json",
-    "manage.py",
-    "package.json",
-    "pom.xml",
-    "pyproject.toml",
-    "requirements.txt",
-)
-_HOME = re.compile(r"(^|'source': ')(~|\$\{?(HOME|APPDATA|USERPROFILE)\b)")
-_FILE_SUFFIXES = (*images.CODE_SUFFIXES, ".json", ".lock", ".toml")
-_SERVER_CODE = (".py", ".rb", ".php", ".ts")
+
+def adapt(
+    project: compose.Project, ask: choices.Ask, adaptation: override.Adaptation
+) -> None:
+    """Add the entries that remove, copy or replace the services' local mounts."""
+    mounts = local_mounts.list_mounts(project)
+    survey = contents.Survey(mounts, ask)
+    adaptation.warnings += survey.warnings
+    adaptation.open_choices += survey.questions.values()
+    # The loader accepts a small file with a warning, so no other entry waits for its answer.
+    files = [mount for mount in mounts if os.path.isfile(mount.path)]
+    small_files = {mount.path for mount in files if mount.fits_configs}
+    open_files = survey.questions.keys() & small_files
+    undecided = survey.questions.keys() - small_files
+    mounts = [mount for mount in mounts if mount.path not in open_files]
+
+    def is_pending(path: pathlib.Path) -> bool:
+        return any(local_mounts.overlap(path, other) for other in undecided)
+
+    keys = _name_volumes(project, survey)
+    for name in project.services:
+        own = [mount for mount in mounts if mount.service == name]
+        rewrite = _Rewrite(project, name, survey, keys)
+        must_wait = any(is_pending(mount.path) for mount in own)
+        entries = adaptation.pending if must_wait else adaptation.entries
+        entries += rewrite.list_entries(own)
+        adaptation.warnings += rewrite.warnings
+    for folder, key in keys.items():
+        entries = adaptation.pending if is_pending(folder) else adaptation.entries
+        entries.append(Entry(("volumes", key), {}))
+    adaptation.data_folders += survey.list_data()
 
 
-class _Action(enum.Enum):
-    """What happens to a mount. Each value is a sentence about a list of mounts."""
-
-    KEEP = ""
-    IN_IMAGE = (
-        "The image replaces the mount of {}. A release discards files written there."
-    )
-    COPY = "The build copies {} into the image. A release discards files written there."
-    HIDES_IMAGE = (
-        "The volume at {} is removed, because it would hide the image's files."
-    )
-    HOME = "The mount at {} is removed, because it is in the developer's home folder."
-    READ_ONLY = "The hosts get a read-only copy of {}."
-    DATA = "A volume replaces {}, and starts without the local files."
-
-
-@dataclasses.dataclass(frozen=True)
-class _Choice:
-    volume: _Volume
-    action: _Action
-
-    @property
-    def title(self) -> str:
-        """The local path as the file has it, or else the path in the container."""
-        if self.action is _Action.HOME:
-            return str(self.volume["target"])
-        return str(getattr(self.volume.get("source"), "written", self.volume["target"]))
-
-
-def plan(project: compose.Project, ask: choices.Ask) -> override.Adaptation:
-    """Return the entries that remove, copy or replace the services' local mounts."""
-    data = _name_data_folders(project, ask)
-    adaptation = override.Adaptation()
-    by_service = {
-        name: _choose_actions(project, name, data) for name in project.services
-    }
-    for name, chosen in by_service.items():
-        if any(choice.action is not _Action.KEEP for choice in chosen):
-            adaptation.entries += _list_entries(project, name, chosen, data)
-    adaptation.warnings += _list_extended(project, by_service)
-    adaptation.warnings += _check_owners(project, by_service, data)
-    adaptation.data_folders += data
-    adaptation.entries += [Entry(("volumes", key), {}) for key in data.values()]
-    return adaptation
-
-
-def _list_extended(
-    project: compose.Project, chosen: Mapping[str, list[_Choice]]
-) -> Iterator[str]:
-    """Warn of the builds whose Dockerfile the override file repeats."""
-    names = []
-    for name, own in chosen.items():
-        if "build" in project.services[name] and _Action.COPY in [
-            each.action for each in own
-        ]:
-            names.append(name)
-    if names:
-        yield (
-            f"The Dockerfile of {', '.join(names)} does not copy the mounted source code, so "
-            "the override file has an extended copy of it, which ignores your later edits. "
-            "Check that the image installs the application's dependencies, or the service may "
-            "not start. Then move the COPY to your Dockerfile, and delete that copy."
-        )
-
-
-def _check_owners(
-    project: compose.Project,
-    chosen: Mapping[str, list[_Choice]],
-    data: Mapping[pathlib.Path, str],
-) -> Iterator[str]:
-    """Warn of new volumes that belong to root, because Docker takes the owner from the image."""
-    for name, own in chosen.items():
-        user = images.find_user(project, name)
-        build = dockerfiles.find_build(project, name)
-        for choice, folder in itertools.product(own, data):
-            source = _find_local(choice.volume)
-            if not (user and build and source and folder.is_relative_to(source)):
-                continue
-            sets_owner = (
-                choice.action is _Action.COPY
-                or "chown" in images.read_dockerfile(build)
-            )
-            if not (sets_owner and folder.is_dir()) and not choice.volume.get(
-                "read_only"
-            ):
-                yield (
-                    f"Service '{name}' runs as {user}, and may be unable to write to the volume "
-                    f"for '{_show_path(project, folder)}'. The image must contain that folder "
-                    "with this owner."
-                )
-
-
-def _find_local(volume: _Volume) -> pathlib.Path | None:
-    source = volume.get("source")
-    is_local = isinstance(source, model.LocalPath) and not source.written.startswith(
-        "~"
-    )
-    return pathlib.Path(str(source)) if is_local else None
-
-
-def _has_files(project: compose.Project, folder: pathlib.Path) -> bool:
-    """True if a path is a folder that has files in a fresh clone."""
-    if not os.path.isdir(folder) or local_folders.is_empty(folder):
-        return False
-    return not local_folders.is_ignored(folder, project.named_files[0].file.absolute())
-
-
-def _name_data_folders(
-    project: compose.Project, ask: choices.Ask
+def _name_volumes(
+    project: compose.Project, survey: contents.Survey
 ) -> dict[pathlib.Path, str]:
-    """Return a volume's key for each data folder that would otherwise be lost or refused."""
-    written = {
-        folder: volume["target"]
-        for service in project.services.values()
-        for volume in service["volumes"]
-        if (folder := _find_local(volume)) and not volume.get("read_only")
-    }
-    folders = []
-    for folder, target in written.items():
-        if not _has_files(project, folder):
-            continue
-        is_data = _DATA_NAME.fullmatch(posixpath.basename(target))
-        if _is_code(project, folder):
-            folders += [
-                path for path in _list_uploads(project, folder) if path not in written
-            ]
-        elif is_data or posixpath.dirname(target) == "/var/lib":
-            folders.append(folder)
-
+    """Return a key for each data folder that the loader does not turn into a volume."""
+    writable = [mount for mount in survey.mounts if mount.is_writable]
+    automatic = [mount.path for mount in writable if mount.is_empty_in_clone]
     keys: dict[pathlib.Path, str] = {}
-    for folder in dict.fromkeys(folders):
-        path = _show_path(project, folder)
-        if ask(f"Do services write data to {path}? Keep it in a volume?", True):
-            key = "-".join(re.findall(r"[A-Za-z0-9_]+", path)) or "files"
+    for folder in survey.list_data():
+        if folder not in automatic:
+            words = re.findall(r"[A-Za-z0-9_]+", local_mounts.show(project, folder))
+            key = "-".join(words) or "files"
             while key in (*project.volumes, *keys.values()):
                 key += "-files"
             keys[folder] = key
     return keys
 
 
-def _is_code(project: compose.Project, folder: pathlib.Path) -> bool:
-    has_manifest = any((folder / name).is_file() for name in _MANIFESTS)
-    has_code = any(file.suffix in _SERVER_CODE for file in folder.iterdir())
-    return has_manifest or has_code or project.directory.is_relative_to(folder)
+class _Rewrite:
+    """Rewrites the mounts of one service."""
 
+    def __init__(
+        self,
+        project: compose.Project,
+        name: str,
+        survey: contents.Survey,
+        keys: Mapping[pathlib.Path, str],
+    ) -> None:
+        self._project = project
+        self._name = name
+        self._service = project.services[name]
+        self._build = dockerfiles.find_build(project, name)
+        self._survey = survey
+        self._keys = keys
+        self._volumes = {
+            posixpath.normpath(volume["target"]): volume
+            for volume in self._service["volumes"]
+            if volume["place"].key == "volumes"
+        }
+        self._lines = {
+            target: _write_unchanged(project, volume)
+            for target, volume in self._volumes.items()
+        }
+        self._code: list[Mount] = []
+        self._ephemeral: list[str] = []
+        self._reasons: list[str] = []
+        self.warnings: list[str] = []
 
-def _list_uploads(project: compose.Project, code: pathlib.Path) -> list[pathlib.Path]:
-    """List the folders in a source tree that are for uploads, by their names and by git."""
-    found: list[pathlib.Path] = []
-    for path in _UPLOADS:
-        folder = code / path
-        if os.path.isdir(folder):
-            # Django's media folder is for uploads even if it has sample files.
-            is_django = path == "media" and (code / "manage.py").exists()
-            is_data = (
-                is_django or folder.name == "uploads" or not _has_files(project, folder)
+    def list_entries(self, mounts: list[Mount]) -> Iterator[Entry]:
+        """List the entries that replace the service's local mounts."""
+        for mount in mounts:
+            self._replace(mount)
+            for folder in self._survey.list_data_inside(mount):
+                if mount.locate(folder) not in self._volumes:
+                    self._add_volume(mount, folder)
+        if self._code and self._build:
+            self._remove_package_volumes()
+        self._uncover_code()
+
+        path = ("services", self._name)
+        if reason := " ".join(dict.fromkeys(self._reasons)):
+            lines = list(self._lines.values())
+            yield Entry((*path, "volumes"), lines, reason, override.REPLACE)
+        if self._ephemeral:
+            labels = self._service.get("deploy", {}).get("labels", {})
+            targets = [labels.get(homes.EPHEMERAL_LABEL), *self._ephemeral]
+            value = override.escape(",".join(filter(None, targets)))
+            yield Entry((*path, "deploy", "labels", homes.EPHEMERAL_LABEL), value)
+        yield from self._pass_dotenv()
+        missing = [mount for mount in self._code if not mount.is_in_image]
+        if copies := {mount.target: mount.path for mount in missing}:
+            yield from images.add_copies(self._project, self._name, copies)
+        if copies and self._build:
+            self.warnings.append(
+                f"The Dockerfile of {self._name} does not copy all files for {', '.join(copies)}. "
+                "Let it copy the code and install the dependencies. Then delete any 'build' in "
+                "the override file: it adds the files, but ignores later edits of the Dockerfile."
             )
-        else:
-            is_data = "/" not in path and bool(
-                ignores.ask_git(code, "check-ignore", f"{path}/")
-            )
-        if is_data and not any(folder in other.parents for other in found):
-            found.append(folder)
-    return found
 
+    def _replace(self, mount: Mount) -> None:
+        path = mount.title
+        if self._survey.contents[mount.path] is Content.DATA:
+            if mount.path in self._keys:
+                self._add_volume(mount, mount.path)
+        elif mount.is_in_home:
+            self._remove(mount.target, f"The hosts do not get '{path}'.")
+        elif self._belongs_in_image(mount):
+            self._code.append(mount)
+            self._remove(mount.target, f"The image replaces the mount of '{path}'.")
+            self._reasons.append("A release discards files written there.")
+        elif mount.is_writable:
+            self._lines[mount.target] = override.escape(f"{path}:{mount.target}:ro")
+            self._reasons.append(f"The hosts get a read-only copy of '{path}'.")
 
-def list_hidden(original: compose.Project, merged: compose.Project) -> Iterator[str]:
-    """Warn of the local files that the team has mounted since the override file was written."""
-    for name in original.services.keys() & merged.services.keys():
-        targets = [volume["target"] for volume in merged.services[name]["volumes"]]
-        for choice in _choose_actions(original, name, {}):
-            path = _find_local(choice.volume)
-            is_needed = choice.action in (_Action.KEEP, _Action.READ_ONLY)
-            is_content = path and (path.is_file() or _has_files(original, path))
-            if is_needed and is_content and choice.volume["target"] not in targets:
-                yield (
-                    f"The override file hides the mount of '{choice.title}' in service "
-                    f"'{name}'. If the service needs it, add it under 'volumes: !override'."
-                )
+    def _belongs_in_image(self, mount: Mount) -> bool:
+        """True for a folder of code, and for configuration that configs cannot deliver."""
+        if not os.path.isdir(mount.path):
+            return not mount.fits_configs and mount.is_in_image
+        if self._survey.contents[mount.path] is Content.CODE:
+            return True
+        signs = [
+            self._project.directory.is_relative_to(mount.path),
+            self._survey.list_data_inside(mount),
+            not mount.fits_configs,
+        ]
+        return any(signs) and not mount.is_empty_in_clone
 
+    def _remove(self, target: str, reason: str) -> None:
+        self._lines.pop(target, None)
+        self._ephemeral.append(target)
+        self._reasons.append(reason)
 
-def _choose_actions(
-    project: compose.Project, name: str, data: Mapping[pathlib.Path, str]
-) -> list[_Choice]:
-    volumes = [
-        volume
-        for volume in project.services[name]["volumes"]
-        if volume["place"].key == "volumes"
-    ]
-    chosen = [
-        _Choice(item, _choose_action(project, name, item, data)) for item in volumes
-    ]
-    if not any(choice.action in (_Action.IN_IMAGE, _Action.COPY) for choice in chosen):
-        return chosen
-    return [
-        _Choice(choice.volume, _Action.HIDES_IMAGE)
-        if choice.action is _Action.KEEP and _holds_dependencies(project, choice.volume)
-        else choice
-        for choice in chosen
-    ]
+    def _add_volume(self, mount: Mount, folder: pathlib.Path) -> None:
+        path = local_mounts.show(self._project, folder)
+        target = mount.locate(folder)
+        self._lines[target] = _write(self._keys.get(folder, path), target, mount.volume)
+        self._reasons.append(f"A volume keeps the data that is written to '{path}'.")
+        if mount.is_writable:
+            warnings = images.check_owner(self._project, self._name, folder, target)
+            self.warnings += warnings
 
+    def _remove_package_volumes(self) -> None:
+        """Remove the volumes that would hide the packages of newer images."""
+        needed = [str(path) for path in self._survey.contents]
+        for name, service in self._project.services.items():
+            # A service with another image gets the packages only through the volume.
+            if dockerfiles.find_build(self._project, name) != self._build:
+                needed += [volume.get("source", "") for volume in service["volumes"]]
+        for target in filter(local_mounts.PACKAGES.fullmatch, self._volumes):
+            source = self._volumes[target].get("source")
+            if not source or source not in needed:
+                self._remove(target, f"The image supplies the packages in {target}.")
 
-def _choose_action(
-    project: compose.Project,
-    name: str,
-    volume: _Volume,
-    data: Mapping[pathlib.Path, str],
-) -> _Action:
-    path = _find_local(volume)
-    if path is None:
-        return _Action.HOME if _HOME.search(str(_get_written(volume))) else _Action.KEEP
-    if path in data:
-        return _Action.DATA
-    has_files = _has_files(project, path)
-    is_file = os.path.isfile(path) and path.suffix in _FILE_SUFFIXES
-    if (has_files or is_file) and images.contains(
-        project, name, path, volume["target"]
-    ):
-        return _Action.IN_IMAGE
-    if not has_files:
-        return _Action.KEEP
-    if _is_code(project, path) or not _fits_configs(path):
-        return _Action.COPY
-    return _Action.KEEP if volume.get("read_only") else _Action.READ_ONLY
+    def _uncover_code(self) -> None:
+        """Give code inside a volume an anonymous volume, which each task fills from its image."""
+        declared = dockerfiles.read_stage(self._build).volumes if self._build else ()
+        kept = {*declared, *self._lines} - set(self._ephemeral)
+        for mount in self._code:
+            is_covered = any(mount.target.startswith(f"{outer}/") for outer in kept)
+            if is_covered and os.path.isdir(mount.path):
+                self._lines[mount.target] = override.escape(mount.target)
 
-
-def _fits_configs(folder: pathlib.Path) -> bool:
-    """True if a folder's files are few and small enough to reach the hosts as configs."""
-    found = filter(os.path.isfile, local_folders.find_entries(folder))
-    files = list(itertools.islice(found, local_files.MOST_FILES + 1))
-    limit = conversion.MAXIMUM_DATA["configs"]
-    return len(files) <= local_files.MOST_FILES and all(
-        file.stat().st_size <= limit for file in files
-    )
-
-
-def _holds_dependencies(project: compose.Project, volume: _Volume) -> bool:
-    """True if a mount keeps packages or build output, and does not pass them to a server."""
-    target = volume["target"]
-    if os.path.isfile(volume.get("source", "")) or volume.get("source", "")[:1] == "/":
-        return _find_local(volume) is not None and homes.is_cache(target)
-    others = [
-        other["target"]
-        for service in project.services.values()
-        for other in service["volumes"]
-        if volume.get("source") and other.get("source") == volume["source"]
-    ]
-    is_disposable = homes.is_cache(target) or _DEPENDENCIES.fullmatch(target)
-    return (
-        volume["type"] == "volume" and bool(is_disposable) and set(others) <= {target}
-    )
-
-
-def _list_entries(
-    project: compose.Project,
-    name: str,
-    chosen: list[_Choice],
-    data: Mapping[pathlib.Path, str],
-) -> Iterator[Entry]:
-    kept: list[object] = []
-    titles: dict[_Action, list[str]] = {}
-    code = {}
-    for choice in chosen:
-        volume = choice.volume
-        titles.setdefault(choice.action, []).append(choice.title)
-        if choice.action is _Action.KEEP:
-            kept.append(_write_unchanged(project, volume))
-        elif choice.action is _Action.READ_ONLY:
-            kept.append(_write(project, volume | {"read_only": True}))
-        elif choice.action is _Action.DATA:
-            key = data[pathlib.Path(volume["source"])]
-            kept.append(_write(project, volume | {"source": key}))
-        elif choice.action in (_Action.IN_IMAGE, _Action.COPY):
-            code[pathlib.Path(volume["source"])] = volume
-
-    targets = [choice.volume["target"] for choice in chosen]
-    for (folder, volume), (inner, key) in itertools.product(code.items(), data.items()):
-        target = posixpath.join(volume["target"], os.path.relpath(inner, folder))
-        if folder in inner.parents and target not in targets:
-            kept.append(_write(project, volume | {"source": key, "target": target}))
-            titles.setdefault(_Action.DATA, []).append(_show_path(project, inner))
-
-    sentences = [
-        action.value.format(" and ".join(map(repr, titles[action])))
-        for action in _Action
-        if action in titles and action.value
-    ]
-    path = ("services", name)
-    tag = override.REPLACE if kept else override.RESET
-    yield Entry((*path, "volumes"), kept, " ".join(sentences), tag)
-    yield from _declare_disposable(project, name, chosen)
-    yield from _pass_dotenv(project, name, list(code))
-    copies = {
-        pathlib.Path(choice.volume["source"]): choice.volume["target"]
-        for choice in chosen
-        if choice.action is _Action.COPY
-    }
-    if copies:
-        yield from images.add_copies(project, name, copies)
-
-
-def _declare_disposable(
-    project: compose.Project, name: str, chosen: list[_Choice]
-) -> Iterator[Entry]:
-    """Label the paths of removed volumes, so that no preview takes them for lost data."""
-    paths = [
-        choice.volume["target"]
-        for choice in chosen
-        if choice.action is _Action.HIDES_IMAGE
-        and not homes.is_cache(choice.volume["target"])
-    ]
-    if paths:
-        labels = project.services[name].get("deploy", {}).get("labels", {})
-        value = ",".join(filter(None, [labels.get(homes.EPHEMERAL_LABEL), *paths]))
-        path = ("services", name, "deploy", "labels", homes.EPHEMERAL_LABEL)
-        yield Entry(path, override.escape(value))
-
-
-def _pass_dotenv(
-    project: compose.Project, name: str, folders: list[pathlib.Path]
-) -> Iterator[Entry]:
-    """Pass on the `.env` that an application has read from its mounted source tree."""
-    if any(use.service == name for use in project.env_uses):
-        return
-    if dockerfiles.find_build(project, name) is None and not project.services[name].get(
-        "command"
-    ):
+    def _pass_dotenv(self) -> Iterator[Entry]:
+        """Pass on the `.env` that an application has read from its mounted source tree."""
+        project = self._project
         # A web server such as nginx serves the files, and does not run them.
-        return
-    for folder in folders:
-        if any(folder.glob(".env*")) or (folder / "artisan").exists():
-            path = override.escape(_show_path(project, folder / ".env"))
-            reason = (
-                f"The image does not contain {path}, so the service gets that file's "
-                "entries as environment variables."
-            )
-            value = [{"path": path, "required": False}]
-            yield Entry(("services", name, "env_file"), value, reason)
+        runs_code = self._build or self._service.get("command")
+        if not runs_code or any(use.service == self._name for use in project.env_uses):
             return
+        for mount in self._code:
+            if any(mount.path.glob(".env*")) or (mount.path / "artisan").exists():
+                path = override.escape(local_mounts.show(project, mount.path / ".env"))
+                reason = (
+                    f"The image does not contain {path}, so the service gets that file's "
+                    "entries as environment variables."
+                )
+                value = [{"path": path, "required": False}]
+                yield Entry(("services", self._name, "env_file"), value, reason)
+                return
 
 
-def _write_unchanged(project: compose.Project, volume: _Volume) -> object:
+def _write_unchanged(project: compose.Project, volume: dict[str, Any]) -> object:
     """Return a mount as the team wrote it, so that its variables and options remain."""
-    place: model.Place = volume["place"]
-    is_sibling = place.document.file.resolve().parent == project.directory.resolve()
-    if _find_local(volume) and not is_sibling:
+    folder = volume["place"].document.file.resolve().parent
+    is_local = isinstance(volume.get("source"), model.LocalPath)
+    if is_local and folder != project.directory.resolve():
         # The path is relative to another folder.
-        return _write(project, volume)
-    return _get_written(volume)
+        source = local_mounts.show(project, pathlib.Path(volume["source"]))
+        return _write(source, volume["target"], volume)
+    return local_mounts.get_written(volume)
 
 
-def _get_written(volume: _Volume) -> object:
-    place: model.Place = volume["place"]
-    return place.document.get(place.path)
-
-
-def _write(project: compose.Project, volume: _Volume) -> str:
-    """Return the short form of a loaded mount that has a source."""
-    source = volume["source"]
-    target = override.escape(volume["target"])
-    if isinstance(source, model.LocalPath):
-        source = _show_path(project, pathlib.Path(source))
+def _write(source: str, target: str, volume: dict[str, Any]) -> str:
+    """Return the short form of a mount, with the mode of `volume`."""
     mode = ":ro" if volume.get("read_only") else ""
-    return f"{override.escape(source)}:{target}{mode}"
-
-
-def _show_path(project: compose.Project, path: pathlib.Path) -> str:
-    relative = os.path.relpath(path, project.directory)
-    return relative if relative.startswith("..") or relative == "." else f"./{relative}"
+    return override.escape(f"{source}:{target}{mode}")

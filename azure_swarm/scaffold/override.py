@@ -5,7 +5,7 @@ import json
 import pathlib
 import re
 import textwrap
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 
 FILE = "compose.override.yaml"
 REPLACE = "!override"
@@ -33,18 +33,17 @@ class Adaptation:
     """The entries of an override file, and the risks that remain despite them."""
 
     entries: list[Entry] = dataclasses.field(default_factory=list)
+    pending: list[Entry] = dataclasses.field(default_factory=list)
+    """The entries that the suggested answers about mounts would add."""
+    open_choices: list[str] = dataclasses.field(default_factory=list)
     warnings: list[str] = dataclasses.field(default_factory=list)
     data_folders: list[pathlib.Path] = dataclasses.field(default_factory=list)
     """The local folders that volumes replace, whose files must not reach an image."""
 
 
-def suggest(
-    path: Sequence[str], values: Mapping[str, object], reason: str
-) -> Iterator[Entry]:
-    """List inactive entries for the keys below a path, with one comment for all of them."""
-    for key, value in values.items():
-        yield Entry((*path, key), value, reason, is_active=False)
-        reason = ""
+def deactivate(entries: Sequence[Entry]) -> list[Entry]:
+    """Return entries as suggestions."""
+    return [dataclasses.replace(entry, is_active=False) for entry in entries]
 
 
 def escape(text: str) -> str:
@@ -62,18 +61,12 @@ def describe(entries: Sequence[Entry]) -> Iterator[str]:
         yield f"{', '.join(names)}: {reason}"
 
 
-def list_missing(entries: Sequence[Entry], text: str) -> list[Entry]:
-    """List the active entries, and the suggestions that an override file does not mention."""
-
-    def is_mentioned(entry: Entry) -> bool:
-        return all(f"{key}:" in text for key in entry.path)
-
-    return [entry for entry in entries if entry.is_active or not is_mentioned(entry)]
-
-
-def format_entries(entries: Sequence[Entry]) -> str:
+def format_entries(entries: Sequence[Entry], open_choices: Sequence[str] = ()) -> str:
     """Return entries as YAML. Deleting the `#` at the start of a line enables a suggestion."""
-    lines = list(_format_level(entries, 0))
+    lines = []
+    for choice in open_choices:
+        lines += _format_comment(f"Open choice: {choice}", "  ")
+    lines += _format_level(entries, 0)
     if not any(entry.is_active for entry in entries):
         # Compose refuses an empty file, and also an empty `services`.
         lines.insert(0, "x-created-by: azure-swarm init")
@@ -91,14 +84,7 @@ def _format_level(entries: Sequence[Entry], depth: int) -> Iterator[str]:
         mark = "" if any(item.is_active for item in group) else "#"
         # A reason stands above the highest key that only this reason's entries use.
         if depth >= min(2, len(first.path) - 1) and _has_one_reason(group):
-            start = f"{indent}# "
-            yield from textwrap.wrap(
-                first.reason,
-                _WIDTH,
-                initial_indent=start,
-                subsequent_indent=start,
-                break_on_hyphens=False,
-            )
+            yield from _format_comment(first.reason, indent)
             group = [dataclasses.replace(item, reason="") for item in group]
 
         line = f"{mark}{indent}{_format_scalar(key)}:"
@@ -109,6 +95,11 @@ def _format_level(entries: Sequence[Entry], depth: int) -> Iterator[str]:
         inline, *block = _format_value(first.value)
         yield " ".join(filter(None, [line, first.tag, inline]))
         yield from (f"{mark}{indent}  {text}".rstrip() for text in block)
+
+
+def _format_comment(text: str, indent: str) -> list[str]:
+    lines = textwrap.wrap(text, _WIDTH - len(indent) - 2, break_on_hyphens=False)
+    return [f"{indent}# {line}" for line in lines]
 
 
 def _has_one_reason(group: Sequence[Entry]) -> bool:

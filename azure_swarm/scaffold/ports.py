@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 from azure_swarm import compose
 from azure_swarm.components.swarm import port_lists
 from azure_swarm.engine_api import Service, databases, names, roles
-from azure_swarm.scaffold import choices, override
+from azure_swarm.scaffold import choices, kinds, override
 
 _STANDARD = (80, 443)
 # If a service publishes several ports, the first of these is its website.
@@ -20,8 +20,11 @@ _WEB_NAME = re.compile(
 _INTERNAL = re.compile(
     r"(^|[/_-])(minio|azurite|localstack|grafana|prometheus|jaeger\w*|zipkin|kibana|loki|seq"
     r"|flower|portainer|dozzle|keycloak|meilisearch|typesense|solr|vault|consul|registry"
-    r"|admin|dashboard|studio|debug|exporter|collector)($|[/_-])"
+    r"|debug|exporter|collector|sonarqube|swagger-ui|storybook|selenium|greenmail"
+    rf"|buggregator|{kinds.TOOL.pattern})($|[/_-])"
 )
+# Such a service may be the application, or a tool for its operators.
+_DOUBTFUL = re.compile(r"(^|[/_-])(admin|dashboard|studio|docs|tests?)($|[/_-])")
 
 
 def choose_public(
@@ -31,7 +34,11 @@ def choose_public(
     possible = [
         port for port in model.published if not _explain(model, port, stand_ins)
     ]
-    if standard := [port for port in possible if port.published in _STANDARD]:
+    doubtful = {
+        port.service for port in possible if _is_called(model, port.service, _DOUBTFUL)
+    }
+    certain = [port for port in possible if port.service not in doubtful]
+    if standard := [port for port in certain if port.published in _STANDARD]:
         return standard
 
     tcp = [port for port in possible if port.protocol == "tcp"]
@@ -39,17 +46,15 @@ def choose_public(
     for port in sorted(tcp, key=_rank):
         by_service.setdefault(port.service, port)
     plausible = _list_plausible(model, list(by_service))
-    return [
-        port
-        for service, port in by_service.items()
-        if plausible == [service]
-        or (
-            service in plausible
-            and ask(
-                f"Open port {port.published} of '{service}' to the internet?", False
-            )
-        )
-    ]
+    others = [key for key in plausible if key not in doubtful]
+    public = []
+    for key in plausible:
+        port = by_service[key]
+        is_clear = others == [key] and (plausible == [key] or _WEB_NAME.search(key))
+        question = f"Open port {port.published} of '{key}' to the internet?"
+        if is_clear or choices.confirm(ask, question, False):
+            public.append(port)
+    return public
 
 
 def _rank(port: compose.PublishedPort) -> int:
@@ -61,16 +66,14 @@ def _list_plausible(model: compose.StackSpec, services: list[str]) -> list[str]:
     """List the services that may be the entry point. A reverse proxy precedes all others."""
     if proxies := [key for key in services if _is_called(model, key, _PROXY)]:
         return proxies
-    return [key for key in services if may_be_website(model, key)]
+    return [key for key in services if _may_be_website(model, key)]
 
 
-def may_be_website(model: compose.StackSpec, key: str) -> bool:
+def _may_be_website(model: compose.StackSpec, key: str) -> bool:
     """True if a web service seems to be for the application's users."""
-    if _is_called(model, key, _INTERNAL):
-        return False
     # Beside the team's own images, an unknown image is more likely a tool than the website.
     is_own = not model.builds or model.built_by.get(key, key) in model.builds
-    return is_own or bool(_WEB_NAME.search(key)) or _is_called(model, key, _PROXY)
+    return is_own or bool(_WEB_NAME.search(key) or _DOUBTFUL.search(key))
 
 
 def _is_called(model: compose.StackSpec, key: str, pattern: re.Pattern[str]) -> bool:

@@ -7,7 +7,7 @@ import os
 import pathlib
 import shlex
 import tempfile
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 import yaml
@@ -58,6 +58,8 @@ class Report:
     appended: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     adaptations: list[str] = dataclasses.field(default_factory=list)
     """What a new override file changes."""
+    open_choices: list[str] = dataclasses.field(default_factory=list)
+    """The questions that nobody has answered."""
     proposal: str = ""
     """The lines that an existing project's override file is missing."""
     public_ports: list[int | str] = dataclasses.field(default_factory=list)
@@ -133,7 +135,10 @@ class _Writer:
         self._scratch = scratch
         self._override = target / override.FILE
         self._is_new = not _has_project(target)
-        self._ask = choices.ask_on_terminal if self._is_new else choices.assume_safe
+        # Answers are stored in the override file, which is never overwritten.
+        self._ask: choices.Ask = choices.ask_on_terminal
+        if self._override.exists():
+            self._ask = choices.ask_nobody
 
     def choose_application(
         self, given: Sequence[pathlib.Path], name: str, location: str
@@ -217,14 +222,16 @@ class _Writer:
         self._draft = draft.create(
             application, files, self._settings, self._scratch, self._ask
         )
-        self.report.warnings += self._draft.warnings
+        self.report.warnings += self._draft.changes.warnings
+        self.report.open_choices = self._draft.changes.open_choices
         self._choose_ports()
 
         model = self._draft.application.model
         hosts = stack_files.choose_hosts(name, model, self.report.location)
         values = stack_files.make_values(name, self._settings, hosts)
         values["managers"] = "1" if prod else "3"
-        values["entries"] = override.format_entries(self._draft.entries)
+        open_choices = self.report.open_choices
+        values["entries"] = override.format_entries(self._draft.entries, open_choices)
         values["command"] = self._make_compose_command()
         values["pin"] = ""
         if not (self._target / "requirements.txt").exists():
@@ -293,7 +300,7 @@ class _Writer:
         project = self._draft.application.project
         own = [*_FILES, _UNFINISHED]
         for file, lines in ignores.plan(
-            project, self._target, own, self._draft.data_folders
+            project, self._target, own, self._draft.changes.data_folders
         ).items():
             if lines:
                 file.parent.mkdir(exist_ok=True)
@@ -310,13 +317,11 @@ class _Writer:
 
     def _make_proposal(self) -> str:
         """Return the entries that an existing project is missing, as YAML with instructions."""
-        is_used = self._override in self._files
-        text = self._override.read_text("utf-8", errors="replace") if is_used else ""
-        entries = override.list_missing(self._draft.entries, text)
+        entries = self._draft.entries
         if not entries:
             return ""
         advice = f"# Merge these lines into {self._show(self._override)}."
-        if not is_used:
+        if self._override not in self._files:
             application, _, _ = self._settings["applications"][0].partition("=")
             advice = (
                 f"# Save these lines as {self._show(self._override)}, and append "
@@ -340,10 +345,9 @@ class _Writer:
         """Run each stack as it is written, and report its price and its risks."""
         report = self.report
         application = self._draft.application
-        report.missing = [
-            *review.list_missing(application, self._folder),
-            *review.list_local_files(application.project, self._folder),
-        ]
+        missing = review.MissingValues(application, self._target, self._folder)
+        report.missing += missing.list_advice()
+        report.warnings += missing.list_warnings()
         notices = application.model.warnings
         report.harmless_notices = sum(notice.is_harmless for notice in notices)
         if tracked := ignores.list_tracked(application.project, self._folder):
@@ -357,8 +361,14 @@ class _Writer:
 
     def _review_stack(self, stack: str) -> None:
         report = self.report
+        application = self._draft.application
+        is_pending = bool(self._draft.changes.pending)
         try:
             settings = trial.read_settings(self._target, stack)
+            if is_pending:
+                # The loader refuses an open mount, so the price assumes the suggested answer.
+                entry = f"{application.project.stack}={self._draft.files[-1]}"
+                settings["applications"] = [*settings["applications"], entry]
             deployed, warnings = review.preview(
                 self._target, report.name, stack, settings
             )
@@ -367,11 +377,12 @@ class _Writer:
             return
         report.stacks[stack] = review.describe_costs(deployed)
         report.warnings += warnings
+        if stack == "prod":
+            report.missing += review.list_external(application.model, deployed)
+        if is_pending:
+            return
         for service in deployed.all("swarm:index:Service"):
-            spec: Mapping[str, Any] = {
-                "Name": service.inputs["name"],
-                **service.inputs["spec"],
-            }
+            spec = {"Name": service.inputs["name"], **service.inputs["spec"]}
             volumes = homes.list_data(spec, homes.Kind.DISK)
             report.backed_up = sorted({*report.backed_up, *volumes})
 
@@ -379,9 +390,8 @@ class _Writer:
         """Name the compose files in a message as seen from the working folder."""
         names = {str(self._scratch / override.FILE): self._show(self._override)}
         for file in self._files:
-            names[str(file)] = names[os.path.relpath(file, self._target)] = self._show(
-                file
-            )
+            relative = os.path.relpath(file, self._target)
+            names[str(file)] = names[relative] = self._show(file)
         return review.replace_paths(text, names)
 
     def _show(self, path: pathlib.Path) -> str:

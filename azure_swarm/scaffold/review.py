@@ -10,12 +10,13 @@ import os
 import pathlib
 import re
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from azure_swarm import compose, hints, stacks, testing
 from azure_swarm.arm import costs, sizes
-from azure_swarm.components.swarm import untracked_files
+from azure_swarm.components.swarm import compose_stack, untracked_files
+from azure_swarm.compose import debug_settings, env_sources
 from azure_swarm.operate import settings_files
 from azure_swarm.scaffold import trial
 
@@ -72,31 +73,88 @@ def describe_costs(deployed: testing.Deployment) -> dict[str, Any]:
     }
 
 
-def list_missing(application: trial.Application, folder: pathlib.Path) -> Iterator[str]:
-    """List the missing values and env files. Paths are relative to `folder`."""
-    missing = {"variables": application.variables, "secrets": application.secrets}
-    # What one sandbox has encrypted, neither a colleague's nor Azure can read.
-    prod = dataclasses.replace(hints.current(), stack="prod", cloud="azure")
-    for setting, names in missing.items():
+class MissingValues:
+    """Finds what prod needs and does not have, so that no advice overwrites its values."""
+
+    def __init__(
+        self, application: trial.Application, target: pathlib.Path, folder: pathlib.Path
+    ) -> None:
+        """Read prod's settings in the project `target`. Paths are shown relative to `folder`."""
+        self._application = application
+        self._project = application.project
+        self._folder = folder
+        self._settings = trial.read_settings(target, "prod")
+        files = self._settings.get(env_sources.SETTING)
+        self._stored = env_sources.StoredFiles(files, target)
+        # What one sandbox has encrypted, neither a colleague's nor Azure can read.
+        self._prod = dataclasses.replace(hints.current(), stack="prod", cloud="azure")
+
+    def list_advice(self) -> Iterator[str]:
+        """List the missing values and files, each with the command that stores it."""
+        if self._project.directory / ".env" not in self._stored:
+            yield from self._list_settings("variables", self._application.variables)
+        yield from self._list_settings("secrets", self._application.secrets)
+        yield from self._list_absent_files()
+        for file, command in self._find_local_files().items():
+            yield (
+                f"Only the sandbox reads {os.path.relpath(file, self._folder)}, since it is not "
+                f"in git. Give each stack on Azure its own values: {command}"
+            )
+
+    def list_warnings(self) -> Iterator[str]:
+        """Warn of the debug settings in the files that the advice would import."""
+        files = self._find_local_files()
+        for use in self._project.env_uses:
+            names = debug_settings.choose_replacements(use.values)
+            if names and use.file in files:
+                yield (
+                    f"{os.path.relpath(use.file, self._folder)} has development settings, which "
+                    f"can expose secrets: {', '.join(names)}. After you import it, change each "
+                    f"with: {self._prod.env('set', 'NAME')}"
+                )
+
+    def _list_settings(self, setting: str, names: Iterable[str]) -> Iterator[str]:
         place = "its file" if setting == "secrets" else ".env"
         for name in names:
-            hidden = setting == "secrets" or name in application.passwords
-            flags = "--secret --path" if hidden else "--path"
-            path = f"'{setting}[\"{name}\"]'" if "." in name else f"{setting}.{name}"
-            command = prod.pulumi(f"config set {flags} {path}")
-            yield f"{setting}.{name}: for the sandbox, write it into {place}; for Azure: {command}"
-    uses = application.project.env_uses
-    optional = {use.file for use in uses if use.service and not use.exists}
-    for file in sorted({*map(pathlib.Path, application.absent), *optional}):
-        example = find_example(file)
-        model = f" from {example.name}" if example else ""
-        condition = (
-            "" if str(file) in application.absent else " if the application needs it"
-        )
-        yield (
-            f"{os.path.relpath(file, folder)}: create this env_file{model}{condition}; "
-            f"for Azure, then run: {prod.env('import')}"
-        )
+            hidden = setting == "secrets" or name in self._application.passwords
+            flags = "--secret --path" if hidden else "--type string --path"
+            key = f"{setting}.{name}"
+            path = f"'{setting}[\"{name}\"]'" if "." in name else key
+            command = self._prod.pulumi(f"config set {flags} {path}")
+            if not self._is_set(setting, name):
+                yield f"{key}: for the sandbox, write it into {place}; for Azure: {command}"
+
+    def _list_absent_files(self) -> Iterator[str]:
+        required = set(map(pathlib.Path, self._application.absent))
+        uses = self._project.env_uses
+        optional = {use.file for use in uses if use.service and not use.exists}
+        for file in sorted(required | optional):
+            if file in self._stored:
+                continue
+            path = os.path.relpath(file, self._folder)
+            example = find_example(file)
+            model = f" from {example.name}" if example else ""
+            condition = "" if file in required else " if the application needs it"
+            yield (
+                f"{path}: create this env_file{model}{condition}; "
+                f"for Azure, then run: {self._prod.env('import', path)}"
+            )
+
+    def _find_local_files(self) -> dict[pathlib.Path, str]:
+        """Return the command for each private file that only the sandbox reads."""
+        keys = [key for key in self._project.secrets if self._is_set("secrets", key)]
+        replaced = [self._project.secrets[key].get("file") for key in keys]
+        files = untracked_files.list_private(self._project, self._prod, self._folder)
+        return {
+            file: command
+            for file, command in files.items()
+            if file not in self._stored and str(file) not in replaced
+            if not untracked_files.is_tracked(file)
+        }
+
+    def _is_set(self, setting: str, name: str) -> bool:
+        values = self._settings.get(setting, {})
+        return name in values or f"{self._project.stack}_{name}" in values
 
 
 def find_example(file: pathlib.Path) -> pathlib.Path | None:
@@ -105,12 +163,17 @@ def find_example(file: pathlib.Path) -> pathlib.Path | None:
     return next((other for other in similar if _EXAMPLE.fullmatch(other.name)), None)
 
 
-def list_local_files(project: compose.Project, folder: pathlib.Path) -> Iterator[str]:
-    """List the private files that only the sandbox reads, with the command for Azure."""
-    prod = dataclasses.replace(hints.current(), stack="prod", cloud="azure")
-    for file, command in untracked_files.list_private(project, prod, folder).items():
-        if not untracked_files.is_tracked(file):
+def list_external(
+    model: compose.StackSpec, deployed: testing.Deployment
+) -> Iterator[str]:
+    """List the external networks, secrets and configs that no part of a stack creates."""
+    for reference in sorted(compose_stack.list_external(model) - {"net:host"}):
+        prefix, _, name = reference.partition(":")
+        kind = "network" if prefix == "net" else prefix
+        created = deployed.all(f"swarm:index:{kind.title()}")
+        if all(resource.inputs["name"] != name for resource in created):
+            needs = "its other services" if prefix == "net" else "its 'file'"
             yield (
-                f"Only the sandbox reads {os.path.relpath(file, folder)}, since it is not "
-                f"in git. Give each stack on Azure its own values: {command}"
+                f"The external {kind} {name} must exist on the swarm, or the deployment fails. "
+                f"To deploy it, set 'external: false' in the override file, and add {needs}."
             )

@@ -2,12 +2,13 @@
 
 import pytest
 
+from azure_swarm.scaffold import choices
 from tests.client import compose_files, compose_runs
 from tests.unit.scaffold import repository, test_adaptation
 
 CASES = {
     "adapted": (test_adaptation.DEVELOPMENT, test_adaptation.SECTIONS),
-    "only suggestions": ({"web": test_adaptation.WEB}, {}),
+    "no mounts": ({"web": test_adaptation.WEB, "migrate": {"build": "."}}, {}),
     "extended Dockerfile": (
         {"web": {"build": {"context": "php", "target": "dev"}, "volumes": [".:/app"]}},
         {},
@@ -15,9 +16,9 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize("has_suggestions", [False, True])
+@pytest.mark.parametrize("answers", ["typed", "open", "uncommented"])
 @pytest.mark.parametrize("case", CASES)
-def test_compose_accepts_the_override_file(tmp_path, case, has_suggestions):
+def test_compose_accepts_the_override_file(tmp_path, case, answers):
     services, sections = CASES[case]
     repo = repository.Repository(tmp_path)
     repo.write(
@@ -26,8 +27,9 @@ def test_compose_accepts_the_override_file(tmp_path, case, has_suggestions):
             ".env": "A=1",
         }
     )
-    repo.adapt(services, **sections)
-    if has_suggestions:
+    ask = repository.press_enter if answers == "typed" else choices.ask_nobody
+    repo.plan(services, ask, sections)
+    if answers == "uncommented":
         repo.enable_suggestions()
 
     (result,) = compose_runs.compare(

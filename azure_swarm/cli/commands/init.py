@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from azure_swarm import hints
 from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
-from azure_swarm.scaffold import project
+from azure_swarm.scaffold import override, project
 
 COMMAND = declarations.COMMANDS["init"]
 
@@ -60,6 +60,7 @@ def run(
         "Notes": list(_list_notes(report)),
         "Missing": report.missing,
         "For the workflow, with az and gh logged in as an owner": report.ci_commands,
+        "Open choices": list(_list_open_choices(report)),
         "Next": [f"{command:{width}}  # {what}" for command, what in commands.items()],
     }
     terminal.show(f"Project {report.name} in {report.location}")
@@ -88,7 +89,21 @@ def _list_costs(report: project.Report) -> Iterator[str]:
         )
 
 
+def _list_open_choices(report: project.Report) -> Iterator[str]:
+    yield from report.open_choices
+    if report.open_choices:
+        yield (
+            "Answer in the override file before you deploy: check the suggested lines, and "
+            "uncomment them. For a file that is only read, add :ro to its mount."
+        )
+    if report.open_choices and any(
+        path.endswith(override.FILE) for path in report.created
+    ):
+        yield "To be asked instead, delete the override file, and run init on a terminal."
+
+
 def _list_notes(report: project.Report) -> Iterator[str]:
+    yield "To release without downtime, see docs/applications.md#lose-no-request."
     if report.harmless_notices:
         check = shlex.join(
             ["azure-swarm", "compose", "check", *report.files, "--as-deployed"]

@@ -4,8 +4,8 @@ import subprocess
 
 import pytest
 
-from azure_swarm.components.swarm import update_order
-from azure_swarm.engine_api import homes
+from azure_swarm.scaffold import choices
+from tests.unit.scaffold.repository import answer
 
 WEB = {"build": ".", "ports": ["8000:8000"]}
 CHECKED = WEB | {"healthcheck": {"test": "true"}}
@@ -36,16 +36,14 @@ SECTIONS = {"volumes": {"uploads": None}, "networks": {"edge": {"external": True
         ("mail", {"image": "axllent/mailpit:v1", "ports": ["8025:8025"]}),
         ("sql", {"image": "adminer", "restart": "always"}),
         ("topics", {"image": "provectuslabs/kafka-ui"}),
-        ("studio", {"build": ".", "command": "npx prisma studio"}),
         ("composer", {"image": "composer"}),
         ("assets", {"image": "node:22"}),
         ("test-db", {"image": "postgres", "ports": ["5433:5432"]}),
         ("e2e", {"build": "."}),
         ("seed", {"image": "x"}),
-        ("demo", {"build": ".", "command": "python manage.py loaddata first.json"}),
     ],
 )
-def test_tools_tests_and_seeds_are_disabled(repo, name, service):
+def test_tools_tests_and_seeds_are_disabled_if_the_user_agrees(repo, name, service):
     services = repo.adapt({"web": WEB, name: service})
 
     assert list(services) == ["web"]
@@ -68,23 +66,54 @@ def test_a_service_with_a_misleading_name_or_command_keeps_running(repo, name, s
     assert not services[name].is_job
 
 
-def test_the_users_answer_overrides_a_guess(repo):
-    questions = []
+@pytest.mark.parametrize("kind", ["server", "job", "development"])
+def test_the_answer_about_a_service_is_applied_and_stored(repo, kind):
+    services = repo.adapt({"web": WEB, "seed": {"image": "x"}}, answer(kind))
 
-    def decline(question, _safe):
-        questions.append(question)
-        return False
+    assert ("seed" not in services) == (kind == "development")
+    assert any(service.is_job for service in services.values()) == (kind == "job")
+    assert repo.adapt_again().changes.open_choices == []
 
-    services = repo.adapt({"web": WEB, "seed": {"image": "x"}}, decline)
 
-    assert questions == ["Service 'seed' looks like a seed script. Disable it?"]
-    assert "seed" in services
+def test_a_name_never_overrules_restart_or_depends_on(repo):
+    api = {"build": ".", "restart": "always", "command": "npm run start:migrate"}
+    written = {
+        "api": api | {"depends_on": ["flows", "selenium", "seeder"]},
+        "flows": {"image": "temporalio/auto-setup"},
+        "selenium": {"image": "selenium/standalone-chrome"},
+        "seeder": {"image": "x", "restart": "on-failure"},
+        "tests": {"image": "x", "restart": "unless-stopped"},
+    }
+
+    repo.adapt(written, answer())
+
+    assert repo.draft.entries == []
+
+
+def test_without_a_terminal_a_guess_is_only_a_comment(repo):
+    written = {"migrate": {"build": "."}, "seed": {"build": "."}, "web": WEB}
+
+    services = repo.adapt(written, choices.ask_nobody)
+
+    assert [key for key in services if not services[key].is_job] == list(written)
+    assert len(repo.draft.changes.open_choices) == 2
+    services = repo.enable_suggestions()
+    assert {key: services[key].is_job for key in services} == {
+        "migrate": True,
+        "web": False,
+    }
+
+
+def test_a_tool_with_a_mode_is_deployed(repo):
+    tool = {"image": "adminer", "deploy": {"mode": "replicated"}}
+
+    assert "sql" in repo.adapt({"web": WEB, "sql": tool}, answer())
 
 
 @pytest.mark.parametrize(
     ("name", "service"),
     [
-        ("migrate", {"build": ".", "restart": "always"}),
+        ("migrate", {"build": "."}),
         (
             "schema",
             {"build": ".", "command": "sh -c 'sleep 5 && alembic upgrade head'"},
@@ -92,21 +121,11 @@ def test_the_users_answer_overrides_a_guess(repo):
         ("prepare", {"build": ".", "command": "bin/rails db:prepare"}),
     ],
 )
-def test_a_migration_becomes_a_job_that_its_application_waits_for(repo, name, service):
+def test_a_migration_is_suggested_as_a_job(repo, name, service):
     services = repo.adapt({"web": WEB, "db": {"image": "postgres"}, name: service})
 
     assert services[name].is_job
     assert services[name].restart_condition == "none"
-    assert repo.model.depends_on == {"web": {name: "service_completed_successfully"}}
-
-
-def test_a_migration_that_waits_for_its_application_creates_no_cycle(repo):
-    services = repo.adapt(
-        {"web": WEB, "migrate": {"build": ".", "depends_on": ["web"]}}
-    )
-
-    assert services["migrate"].is_job
-    assert list(repo.model.depends_on) == ["migrate"]
 
 
 def test_a_development_setup_is_adapted(repo):
@@ -114,13 +133,10 @@ def test_a_development_setup_is_adapted(repo):
 
     assert list(services) == ["db", "migrate", "proxy", "web"]
     assert "shop-db" in services["db"].networks[0]["Aliases"]
-    assert "edge" in repo.model.networks
-    assert repo.draft.warnings == [
-        "Service 'mail' is disabled, so connections to it fail. Set another host in the override file for: SMTP_HOST of web.",
+    assert "edge" not in repo.model.networks
+    assert repo.draft.changes.warnings == [
+        "Service 'mail' is disabled, so connections to it fail, and an nginx that names it does not start. Check these users of it: SMTP_HOST of web, web.",
         "Development settings can expose secrets, or keep a service from starting. Change them in the override file before you deploy to Azure: web (DEBUG, runserver).",
-        "A release causes downtime of web (no health check) and of web (one task "
-        "writes to a volume). To avoid it, review and uncomment the suggestions in the "
-        "override file.",
     ]
 
 
@@ -130,111 +146,59 @@ def test_an_adapted_application_needs_no_more_changes(repo):
     assert [entry for entry in repo.adapt_again().entries if entry.is_active] == []
 
 
-def test_the_suggestions_remove_downtime_and_debug_mode(repo):
-    repo.adapt(DEVELOPMENT, **SECTIONS)
-
-    web = repo.enable_suggestions()["web"]
-
-    assert "DEBUG=0" in web.environment
-    assert update_order.has_health_check(repo.model, "web")
-    assert (web.replicas, web.starts_first) == (2, True)
-    assert homes.is_tied_to_storage(web.source)
-    assert repo.adapt_again().entries == []
-
-
 def test_suggestions_alone_do_not_tie_the_override_file_to_a_service(repo):
-    repo.adapt({"web": WEB})
+    repo.adapt({"web": WEB, "migrate": {"build": "."}}, choices.ask_nobody)
     repo.write({"compose.yaml": "services: {renamed: {image: nginx}}"})
 
     assert list(repo.adapt_again().application.model.services) == ["renamed"]
 
 
-def test_an_object_store_is_not_advised_to_share_its_volume(repo):
-    store = {"image": "minio/minio", "ports": ["9000:9000"], "volumes": ["data:/data"]}
+def test_no_health_check_and_no_replica_is_guessed(repo):
+    api = {"build": ".", "command": "gunicorn --bind :8000 shop.wsgi"}
+    links = {"image": "linkding", "ports": ["80:9090"], "volumes": ["data:/data"]}
 
-    repo.adapt({"web": CHECKED, "files": store}, volumes={"data": None})
+    repo.adapt({"api": api, "web": links}, volumes={"data": None})
 
-    assert (repo.draft.entries, repo.draft.warnings) == ([], [])
+    assert (repo.draft.entries, repo.draft.changes.warnings) == ([], [])
 
 
-def test_a_command_that_may_exit_is_named_and_can_become_a_job(repo):
+def test_a_command_that_may_exit_can_become_a_job(repo):
     report = {"build": ".", "command": "python report.py"}
     worker = {"build": ".", "command": "celery -A app worker"}
-    repo.adapt({"web": CHECKED, "report": report, "tasks": worker})
 
-    (warning,) = repo.draft.warnings
-    services = repo.enable_suggestions()
+    services = repo.adapt(
+        {"web": CHECKED, "report": report, "tasks": worker}, answer("job")
+    )
 
-    assert warning.startswith("Swarm restarts report after every exit")
     assert [key for key in services if services[key].is_job] == ["report"]
 
 
 def test_a_command_that_seeds_in_each_release_gets_a_warning(repo):
     repo.adapt({"web": CHECKED | {"command": "sh -c './manage db:seed && gunicorn'"}})
 
-    (warning,) = repo.draft.warnings
+    (warning,) = repo.draft.changes.warnings
     assert warning.endswith("web (db:seed).")
-
-
-def test_the_laptops_env_file_causes_no_warning_about_development(repo):
-    repo.write({".env": "DEBUG=1"})
-
-    repo.adapt({"web": CHECKED | {"env_file": ".env"}})
-
-    assert repo.draft.warnings == []
 
 
 @pytest.mark.parametrize(
     ("keys", "expected"),
     [
-        ({"command": "bundle exec rails s"}, "RAILS_ENV=production"),
+        ({"command": "bundle exec rails s"}, "RAILS_ENV"),
         (
             {"environment": {"ASPNETCORE_URLS": "https://+:443;http://+:80"}},
-            "ASPNETCORE_URLS=http://+:80",
+            "HTTPS in ASPNETCORE_URLS",
         ),
         (
             {"build": {"dockerfile_inline": "FROM x\nENV NODE_ENV=development"}},
-            "NODE_ENV=production",
+            "NODE_ENV",
         ),
     ],
 )
-def test_a_suggestion_ends_the_development_mode(repo, keys, expected):
+def test_a_development_mode_is_named(repo, keys, expected):
     repo.adapt({"web": CHECKED | keys})
 
-    assert len(repo.draft.warnings) == 1
-    assert repo.enable_suggestions()["web"].environment == [expected]
-    assert repo.adapt_again().warnings == []
-
-
-def test_a_proxy_that_names_a_disabled_tool_gets_a_warning(repo):
-    lines = [
-        "upstream app {",
-        "  server web:8000;",
-        "}",
-        "proxy_pass http://app;",
-        "proxy_pass http://adminer:8080/;",
-        "# proxy_pass http://old;",
-        "proxy_pass https://example.org;",
-    ]
-    repo.write({"site.conf": "\n".join(lines)})
-    proxy = {"image": "nginx", "volumes": ["./site.conf:/etc/nginx/site.conf:ro"]}
-
-    repo.adapt({"web": CHECKED, "proxy": proxy, "adminer": {"image": "adminer"}})
-
-    (warning,) = repo.draft.warnings
-    assert warning.startswith("An nginx configuration names adminer, which")
-
-
-def test_a_production_stage_is_suggested(repo):
-    repo.write(
-        {"Dockerfile": 'FROM x AS production\nFROM x\nCMD ["npm", "run", "dev"]'}
-    )
-    repo.adapt({"web": CHECKED})
-
-    repo.enable_suggestions()
-
-    assert repo.model.builds["web"].target == "production"
-    assert repo.adapt_again().warnings == []
+    (warning,) = repo.draft.changes.warnings
+    assert warning.endswith(f"web ({expected}).")
 
 
 def test_an_image_that_only_fills_a_volume_becomes_a_job_with_a_warning(repo):
@@ -245,7 +209,7 @@ def test_an_image_that_only_fills_a_volume_becomes_a_job_with_a_warning(repo):
     services = repo.adapt({"assets": assets, "proxy": proxy}, volumes={"site": None})
 
     assert services["assets"].is_job
-    assert "later releases serve the first version" in repo.draft.warnings[0]
+    assert "later releases serve the first version" in repo.draft.changes.warnings[0]
 
 
 @pytest.mark.parametrize(
@@ -274,5 +238,5 @@ def test_a_risk_of_the_build_is_named(repo, files, keys, text):
 
     repo.adapt({"web": CHECKED | keys})
 
-    (warning,) = repo.draft.warnings
+    (warning,) = repo.draft.changes.warnings
     assert text in warning

@@ -86,4 +86,4 @@ def test_a_question_is_asked_until_the_answer_is_clear(
         monkeypatch.setattr("sys.stdin", stdin)
         keys.write(typed)
 
-        assert choices.ask_on_terminal("Disable it?", safe) is answer
+        assert choices.confirm(choices.ask_on_terminal, "Disable it?", safe) is answer

@@ -18,7 +18,7 @@ OVERRIDE = "compose.override.yaml"
 def choose(repo, files):
     repo.write(files)
     subprocess.run(["git", "add", "."], cwd=repo.folder, check=True)
-    chosen = compose_files.choose(repo.folder, choices.assume_safe)
+    chosen = compose_files.choose(repo.folder, choices.ask_nobody)
     return [str(file.relative_to(repo.folder)) for file in chosen]
 
 
@@ -77,3 +77,9 @@ def test_the_search_ends_at_the_top_of_the_repository(repo):
     (repo.folder.parent / BASE).touch()
 
     assert compose_files.find_root(repo.folder) == repo.folder
+
+
+def test_a_production_file_in_utf_16_is_found(repo):
+    (repo.folder / PROD).write_text(WHOLE, "utf-16")
+
+    assert choose(repo, {BASE: WITH_DB}) == [PROD]

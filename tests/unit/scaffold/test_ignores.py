@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from azure_swarm import compose, operate
-from azure_swarm.scaffold import ignores, review
+from azure_swarm.scaffold import ignores, review, trial
 
 FILE = """\
 services:
@@ -135,9 +135,10 @@ def test_an_untracked_env_file_comes_with_its_import_command(tmp_path):
     (tmp_path / ".env").write_text("B=2")
     subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
     subprocess.run(["git", "add", "shared.env"], cwd=tmp_path, check=True)
-    project = compose.load([file], "app", environment={})
+    (tmp_path / "Pulumi.yaml").write_text("name: app")
+    application = trial.read("app", file, {})
 
-    (warning,) = review.list_local_files(project, tmp_path)
+    (warning,) = review.MissingValues(application, tmp_path, tmp_path).list_advice()
 
     assert warning.startswith("Only the sandbox reads .env,")
     assert warning.endswith("env import .env -s prod --cloud azure")

@@ -1,10 +1,13 @@
 """What the override file does with the mounts of a development setup."""
 
+import re
+
 import pytest
 
 from azure_swarm import compose
-from azure_swarm.scaffold import ignores, review
-from tests.unit.scaffold.repository import list_mounts
+from azure_swarm.engine_api import homes
+from azure_swarm.scaffold import choices, ignores, review
+from tests.unit.scaffold.repository import answer, list_mounts
 
 _BUILT_APART = "FROM node AS build\nWORKDIR /src\nCOPY . .\nFROM node\n"
 
@@ -13,20 +16,16 @@ _BUILT_APART = "FROM node AS build\nWORKDIR /src\nCOPY . .\nFROM node\n"
     ("dockerfile", "mount"),
     [
         ("FROM x\nCOPY . /app", ".:/app"),
-        ("FROM x\nCOPY . /app", "./src:/app/src:ro"),
-        ("FROM x\nCOPY . /app", "./main.py:/app/main.py"),
-        ("FROM x\nCOPY . /app", ".:/unused"),
+        ("FROM x\nCOPY . /app", "./src:/app/src"),
         (
             "FROM x\nENV HOME=/srv\nWORKDIR $HOME\nADD --chown=1:1 ./src code",
             "./src:/srv/code",
         ),
-        ('FROM x\nWORKDIR /app\nCOPY ["main.py", "./"]', ".:/app"),
         ("FROM php:fpm\nCOPY . .", "./src:/var/www/html/src"),
         (f"{_BUILT_APART}COPY --from=build /src /app", "./src:/app/src"),
-        (f"{_BUILT_APART}COPY --from=build /src/dist /app/dist", ".:/app"),
     ],
 )
-def test_a_mount_of_files_that_the_image_contains_is_removed(repo, dockerfile, mount):
+def test_a_mount_of_code_that_the_image_contains_is_removed(repo, dockerfile, mount):
     repo.write({"Dockerfile": dockerfile, "src/a.py": "a"})
 
     services = repo.adapt({"web": {"build": ".", "volumes": [mount]}})
@@ -56,7 +55,7 @@ def test_a_small_folder_that_the_image_is_missing_becomes_read_only(repo, files,
 
 
 def test_source_code_is_copied_into_a_pulled_image(repo):
-    repo.write({"site/package.json": "{}"})
+    repo.write({"site/index.js": "{}"})
 
     repo.adapt({"web": {"image": "node:22", "volumes": ["./site:/my $$site"]}})
 
@@ -88,12 +87,13 @@ def test_a_dockerfile_without_the_source_code_is_extended(repo, context, copy):
     ending = 'FROM dev\nCOPY --chown=app [".", "/app"]'
     assert build.dockerfile_inline.strip() == f"{text.format(copy)}\n{ending}"
     assert (build.context, build.target, build.options) == (repo.folder, "", {})
-    (warning,) = repo.draft.warnings
-    assert warning.startswith("The Dockerfile of web does not copy the mounted")
+    (warning,) = repo.draft.changes.warnings
+    assert warning.startswith("The Dockerfile of web does not copy all files for /app")
 
 
 def test_each_uploads_folder_gets_a_volume_and_keeps_its_files_out_of_the_image(repo):
-    files = ("main.py", "storage/.keep", "public/uploads/customer.pdf")
+    files = ("main.py", "storage/a/.keep", "public/uploads/customer.pdf")
+    repo.write({".gitignore": "*.pdf"})
     repo.write({f"src/{name}": "x" for name in files})
 
     services = repo.adapt(
@@ -102,10 +102,14 @@ def test_each_uploads_folder_gets_a_volume_and_keeps_its_files_out_of_the_image(
 
     assert list(list_mounts(services["web"])) == ["/srv/storage", "/srv/public/uploads"]
     lines = ignores.plan_images(
-        repo.draft.application.project, [], repo.draft.data_folders
+        repo.draft.application.project, [], repo.draft.changes.data_folders
     )
     assert lines == {
-        repo.folder / "src/.dockerignore": ["storage/*", "public/uploads/*"]
+        repo.folder / "src/.dockerignore": [
+            "storage/*",
+            "!storage/a/.keep",
+            "public/uploads/*",
+        ]
     }
 
 
@@ -116,7 +120,9 @@ def test_a_volume_that_would_belong_to_root_gets_a_warning(repo, flag, count):
 
     repo.adapt({"web": {"build": ".", "volumes": [".:/app"]}})
 
-    assert sum("unable to write" in text for text in repo.draft.warnings) == count
+    assert (
+        sum("unable to write" in text for text in repo.draft.changes.warnings) == count
+    )
 
 
 def test_a_second_run_names_a_new_mount_that_the_override_file_hides(repo):
@@ -124,9 +130,9 @@ def test_a_second_run_names_a_new_mount_that_the_override_file_hides(repo):
     changed = "services: {web: {build: ., volumes: ['.:/app', './a.conf:/a.conf:ro']}}"
     repo.write({"compose.yaml": changed, "a.conf": "a"})
 
-    (warning,) = repo.adapt_again().warnings
+    (warning,) = repo.adapt_again().changes.warnings
 
-    assert warning.startswith("The override file hides the mount of './a.conf'")
+    assert warning.startswith("The override file hides './a.conf'")
 
 
 def test_the_entry_of_a_removed_service_gets_a_warning_although_it_has_a_build(repo):
@@ -213,10 +219,12 @@ def test_a_dotenv_in_the_source_tree_becomes_an_env_file(repo):
 
 
 def test_laravel_gets_its_dotenv_once_that_exists(repo):
-    repo.write({"artisan": "#!/usr/bin/env php"})
+    repo.write({"artisan": "#!/usr/bin/env php", "Pulumi.yaml": "name: app"})
     repo.adapt({"web": {"build": ".", "volumes": [".:/app"]}})
 
-    (advice,) = review.list_missing(repo.draft.application, repo.folder)
+    (advice,) = review.MissingValues(
+        repo.draft.application, repo.folder, repo.folder
+    ).list_advice()
     repo.write({".env": "APP_KEY=value"})
 
     assert advice.startswith(".env: create this env_file if the application needs it")
@@ -241,3 +249,160 @@ def test_committed_dashboards_are_copied(repo):
 def test_a_missing_dockerfile_is_refused_with_its_service(repo):
     with pytest.raises(compose.ComposeError, match=r"services\.web\.build"):
         repo.adapt({"web": {"build": "vendor/sail", "volumes": [".:/app"]}})
+
+
+WEB = {"build": ".", "volumes": [".:/app"]}
+UNPROVEN = [
+    ("./static/avatars", "/app/static/avatars", "static/avatars/default.png"),
+    ("./db", "/app/db", "db/schema.rb"),
+    ("./wp-content", "/app/wp-content", "wp-content/index.php"),
+    ("~/shop/uploads", "/app/uploads", "other"),
+]
+
+
+@pytest.mark.parametrize(("source", "target", "file"), [*UNPROVEN, (".", "/srv", "a")])
+def test_a_mount_without_proof_is_refused_until_it_has_an_answer(
+    repo, source, target, file
+):
+    repo.write({file: "x"})
+    web = {"build": ".", "volumes": [f"{source}:{target}"]}
+
+    with pytest.raises(compose.ComposeError, match=r"services\.web\.volumes"):
+        repo.adapt({"web": web}, choices.ask_nobody)
+
+    assert f"# Open choice: Service 'web' mounts '{source}'" in repo.override
+    assert len(repo.adapt_again().changes.open_choices) == 1
+    repo.enable_suggestions()
+    changes = repo.adapt_again().changes
+    assert (changes.open_choices, changes.warnings) == ([], [])
+
+
+@pytest.mark.parametrize(("source", "target", "file"), UNPROVEN)
+def test_the_answer_data_keeps_a_folder_and_its_committed_files(
+    repo, source, target, file
+):
+    repo.write({file: "x"})
+    web = {"build": ".", "volumes": [f"{source}:{target}"]}
+
+    services = repo.adapt({"web": web}, answer("data"))
+
+    assert [mount["Target"] for mount in services["web"].volumes] == [target]
+    lines = ignores.plan_images(
+        repo.draft.application.project, [], repo.draft.changes.data_folders
+    )
+    assert lines == {repo.folder / ".dockerignore": []}
+
+
+@pytest.mark.parametrize(("source", "target", "file"), UNPROVEN)
+def test_a_second_run_warns_of_a_mount_that_was_removed_without_proof(
+    repo, source, target, file
+):
+    repo.write({file: "x"})
+    repo.adapt({"web": {"build": ".", "volumes": [".:/app", f"{source}:{target}"]}})
+    removal = "services:\n  web:\n    volumes: !reset []\n"
+    repo.replace_override(removal)
+
+    (warning,) = repo.adapt_again().changes.warnings
+
+    assert warning.startswith(f"The override file hides '{source}' from 'web', so")
+    label = re.search("add '(.*?)'", warning)[1]
+    repo.replace_override(removal + f"    deploy: {{labels: {{{label}}}}}")
+    assert repo.adapt_again().changes.warnings == []
+
+
+@pytest.mark.parametrize(
+    ("own", "other"),
+    [
+        ([], "./pictures:/www"),
+        (["sockets:/app/tmp/sockets"], "sockets:/app/tmp/sockets"),
+    ],
+)
+def test_shared_files_stay_shared_and_an_older_override_gets_a_warning(
+    repo, own, other
+):
+    repo.write({".gitignore": "pictures/", "pictures/local.png": "x"})
+    web = {"build": ".", "volumes": [".:/app", *own]}
+    written = {"web": web, "proxy": {"image": "nginx", "volumes": [other]}}
+
+    services = repo.adapt(written, choices.ask_nobody, volumes={"sockets": None})
+
+    (shared,) = list_mounts(services["proxy"]).values()
+    assert list(list_mounts(services["web"]).values()) == [shared]
+
+    repo.replace_override("services: {web: {volumes: !reset []}}")
+    (warning,) = repo.adapt_again().changes.warnings
+    line = re.search("Add '(.*?)'", warning)[1]
+    fixed = repo.replace_override(f"services:\n web:\n  volumes: !override\n  {line}")
+    assert fixed["web"].mounts == services["web"].mounts
+    assert repo.adapt_again().changes.warnings == []
+
+
+def test_a_databases_files_and_a_proxys_configuration_are_not_shared(repo):
+    repo.write({"nginx/a.conf": "a", ".gitignore": "data/"})
+    db = {"image": "postgres:17", "volumes": ["./data/pg:/var/lib/postgresql/data"]}
+    proxy = {"image": "nginx", "volumes": ["./nginx:/etc/nginx/conf.d:ro"]}
+
+    services = repo.adapt({"web": WEB, "db": db, "proxy": proxy}, choices.ask_nobody)
+
+    assert services["web"].mounts == []
+    assert repo.adapt_again().changes.warnings == []
+
+
+def test_a_data_folder_inside_another_stays_shared(repo):
+    web = {"image": "x", "volumes": ["./data:/data"]}
+    proxy = {"image": "nginx", "volumes": ["./data/public:/www"]}
+
+    services = repo.adapt({"web": web, "proxy": proxy}, answer())
+
+    assert (
+        list_mounts(services["web"])["/data/public"]
+        == list_mounts(services["proxy"])["/www"]
+    )
+    assert [notice for notice in repo.model.warnings if not notice.is_harmless] == []
+
+
+def test_a_writable_file_stays_mounted_with_a_warning(repo):
+    repo.write({"orders.json": "[]"})
+    web = {"build": ".", "volumes": [".:/app", "./orders.json:/app/orders.json"]}
+
+    services = repo.adapt({"web": web}, choices.ask_nobody)
+
+    assert len(services["web"].configs) == len(repo.draft.changes.open_choices) == 1
+    (warning,) = [notice for notice in repo.model.warnings if not notice.is_harmless]
+    assert "read-only" in warning.reason
+
+
+def test_proven_code_without_a_sign_of_data_is_removed_with_a_warning(repo):
+    repo.write({".gitignore": ".env\r\n\r\n*.log\r\n", "storage/s3.py": "x"})
+
+    services = repo.adapt({"web": WEB}, choices.ask_nobody)
+
+    assert services["web"].mounts == []
+    (warning,) = repo.draft.changes.warnings
+    assert warning.startswith("Each release deletes the files that services write")
+
+
+def test_proven_code_with_a_sign_of_data_waits_for_an_answer(repo):
+    repo.write({".gitignore": "media/"})
+
+    with pytest.raises(compose.ComposeError, match=r"services\.web\.volumes"):
+        repo.adapt({"web": WEB}, choices.ask_nobody)
+
+    assert list_mounts(repo.enable_suggestions()["web"]) == {"/app/media": "app_media"}
+
+
+def test_a_wrong_data_folder_is_asked_for_again(repo):
+    user = answer("/app/bills", "main.py", "bils", "no", "./bills/", "yes")
+
+    services = repo.adapt({"web": WEB}, user)
+
+    assert list_mounts(services["web"]) == {"/app/bills": "app_bills"}
+
+
+def test_code_inside_an_image_volume_is_fresh_and_the_rest_is_kept(repo):
+    repo.write({"Dockerfile": "FROM x\nCOPY . /srv/app\nVOLUME /srv"})
+
+    web = repo.adapt({"web": {"build": ".", "volumes": [".:/srv/app"]}})["web"]
+
+    assert list_mounts(web) == {"/srv/app": "volume"}
+    assert web.labels[homes.EPHEMERAL_LABEL] == "/srv/app"

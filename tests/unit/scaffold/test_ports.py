@@ -3,6 +3,7 @@
 import pytest
 
 from azure_swarm.scaffold import choices, ports
+from tests.unit.scaffold.repository import answer
 
 
 def built(*published, **keys):
@@ -13,7 +14,7 @@ def pulled(image, *published):
     return {"image": image, "ports": list(published)}
 
 
-def choose(repo, services, ask=choices.assume_safe):
+def choose(repo, services, ask=choices.ask_nobody):
     repo.adapt(services)
     return [port.published for port in ports.choose_public(repo.model, {}, ask)]
 
@@ -43,6 +44,9 @@ def choose(repo, services, ask=choices.assume_safe):
         ({"one": pulled("a", "7000:7000"), "two": pulled("b", "7001:7001")}, []),
         ({"web": built("443", "8080")}, [80]),
         ({"web": built("127.0.0.1:8000:8000")}, []),
+        ({"web": built("8000:8000"), "admin": built("80:80")}, [8000]),
+        ({"admin": built("80:80")}, []),
+        ({"phpmyadmin": built("80:80")}, []),
         ({"dns": pulled("coredns", "53:53/udp")}, []),
     ],
 )
@@ -53,6 +57,13 @@ def test_only_the_entry_point_is_public(repo, services, public):
 def test_the_user_chooses_between_plausible_services(repo):
     services = {"api": built("8000:8000"), "shop": built("3000:3000")}
 
-    assert choose(repo, services, lambda question, _safe: "'shop'" in question) == [
-        3000
-    ]
+    assert choose(repo, services, answer("no", "yes")) == [3000]
+
+
+@pytest.mark.parametrize(
+    ("ask", "public"), [(choices.ask_nobody, []), (answer("yes", "no"), [3000])]
+)
+def test_a_dashboard_may_be_the_application(repo, ask, public):
+    services = {"dashboard": built("3000:3000"), "media": built("8888:8888")}
+
+    assert choose(repo, services, ask) == public

@@ -188,7 +188,6 @@ def test_an_interrupted_run_is_completed(notes):
         "git tracks docker/key.txt.",
         "uses the variable MODE, which is not set",
         "/srv/files",
-        "A release causes downtime of web (no health check).",
     ],
 )
 def test_risks_are_named(risky, text):
@@ -281,8 +280,8 @@ def test_missing_values_come_with_their_commands(risky):
 
     assert report.missing == [
         "variables.TOKEN: for the sandbox, write it into .env; for Azure: azure-swarm pulumi config set --secret --path variables.TOKEN -s prod --cloud azure",
-        "variables.ADMIN_PORT: for the sandbox, write it into .env; for Azure: azure-swarm pulumi config set --path variables.ADMIN_PORT -s prod --cloud azure",
-        "docker/web.env: create this env_file; for Azure, then run: azure-swarm env import -s prod --cloud azure",
+        "variables.ADMIN_PORT: for the sandbox, write it into .env; for Azure: azure-swarm pulumi config set --type string --path variables.ADMIN_PORT -s prod --cloud azure",
+        "docker/web.env: create this env_file; for Azure, then run: azure-swarm env import docker/web.env -s prod --cloud azure",
     ]
 
 

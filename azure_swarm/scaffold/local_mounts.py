@@ -1,0 +1,137 @@
+"""Lists the mounts of local paths, with the facts that the repository shows about them."""
+
+import dataclasses
+import functools
+import itertools
+import os
+import pathlib
+import posixpath
+import re
+from typing import Any
+
+from azure_swarm import compose
+from azure_swarm.compose import (
+    conversion,
+    data_folders,
+    dockerfiles,
+    local_files,
+    local_folders,
+    model,
+)
+from azure_swarm.engine_api import databases
+from azure_swarm.scaffold import images
+
+PACKAGES = re.compile(r".*/(node_modules|vendor|\.?venv|site-packages|\.?bundle|gems)")
+"""The folders that package managers fill during a build."""
+_HOME = re.compile(
+    r"(?:^|'source': ')(?:~|\$\{?(?:HOME|APPDATA|USERPROFILE)\b\}?)([^:']*)"
+)
+
+
+@dataclasses.dataclass
+class Mount:
+    """A service's mount of a file or folder on the developer's machine."""
+
+    project: compose.Project
+    service: str
+    volume: dict[str, Any]
+    path: pathlib.Path
+    """An absolute path, or one that starts with `~`."""
+
+    @property
+    def target(self) -> str:
+        """The path in the container."""
+        return posixpath.normpath(str(self.volume["target"]))
+
+    @property
+    def title(self) -> str:
+        """The local path as a compose file would have it."""
+        return show(self.project, self.path)
+
+    @property
+    def is_writable(self) -> bool:
+        """True unless the mount is read-only."""
+        return not self.volume.get("read_only")
+
+    @property
+    def is_in_home(self) -> bool:
+        """True if the path is in the developer's home folder."""
+        return not self.path.is_absolute()
+
+    @functools.cached_property
+    def is_empty_in_clone(self) -> bool:
+        """True for a folder that is missing, empty or ignored by git."""
+        return not self.is_in_home and data_folders.is_for_data(self.volume)
+
+    @property
+    def is_in_image(self) -> bool:
+        """True if the service's Dockerfile copies the path to the mount's target."""
+        return images.contains(self.project, self.service, self.path, self.target)
+
+    @property
+    def is_proven_code(self) -> bool:
+        """True if the path is the service's whole build context, and the image contains it."""
+        build = dockerfiles.find_build(self.project, self.service)
+        return build is not None and build.context == self.path and self.is_in_image
+
+    @property
+    def is_database_storage(self) -> bool:
+        """True for a database's own files, as opposed to a folder for dumps or imports."""
+        image = self.project.services[self.service].get("image", "")
+        is_storage = re.match(r"/var/(lib|opt)/|/bitnami|.*data(/db)?$", self.target)
+        is_server = re.match("/var/lib/(postgresql|mysql)(/|$)", self.target)
+        return bool(is_server or (is_storage and databases.is_database_image(image)))
+
+    @property
+    def fits_configs(self) -> bool:
+        """True if the number and sizes of the files allow deploying them as configs."""
+        entries = itertools.chain([self.path], local_folders.find_entries(self.path))
+        found = filter(os.path.isfile, entries)
+        files = list(itertools.islice(found, local_files.MOST_FILES + 1))
+        return len(files) <= local_files.MOST_FILES and all(
+            0 < file.stat().st_size <= conversion.MAXIMUM_DATA["configs"]
+            for file in files
+            # A folder is deployed without its empty files, which Python packages need.
+            if file.stat().st_size or file == self.path or file.suffix == ".py"
+        )
+
+    def locate(self, inner: pathlib.Path) -> str:
+        """Return the container path of a local path inside this mount."""
+        return str(self.target / inner.relative_to(self.path))
+
+
+def list_mounts(project: compose.Project) -> list[Mount]:
+    """List the local mounts of all services, except missing files and installed packages."""
+    mounts = []
+    for name, service in project.services.items():
+        for volume in service["volumes"]:
+            if home := _HOME.search(str(get_written(volume))):
+                mounts.append(Mount(project, name, volume, pathlib.Path(f"~{home[1]}")))
+            elif isinstance(source := volume.get("source"), model.LocalPath):
+                mounts.append(Mount(project, name, volume, pathlib.Path(source)))
+    return list(filter(_is_relevant, mounts))
+
+
+def _is_relevant(mount: Mount) -> bool:
+    if mount.is_empty_in_clone:
+        return not PACKAGES.fullmatch(mount.target)
+    return mount.is_in_home or os.path.exists(mount.path)
+
+
+def get_written(volume: dict[str, Any]) -> object:
+    """Return a loaded mount as its file has it."""
+    place: model.Place = volume["place"]
+    return place.document.get(place.path)
+
+
+def overlap(first: pathlib.Path, second: pathlib.Path) -> bool:
+    """True if two paths are equal, or one is inside the other."""
+    return first.is_relative_to(second) or second.is_relative_to(first)
+
+
+def show(project: compose.Project, path: pathlib.Path) -> str:
+    """Return a local path as a compose file would have it."""
+    if not path.is_absolute():
+        return str(path)
+    relative = os.path.relpath(path, project.directory)
+    return relative if relative.startswith("..") or relative == "." else f"./{relative}"

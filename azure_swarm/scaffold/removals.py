@@ -1,0 +1,62 @@
+"""Warns of the mounts that an existing override file removes without proof or an answer."""
+
+import posixpath
+from collections.abc import Iterator
+
+from azure_swarm import compose
+from azure_swarm.compose import local_folders
+from azure_swarm.engine_api import homes
+from azure_swarm.scaffold import local_mounts
+
+
+def list_warnings(original: compose.Project, merged: compose.Project) -> Iterator[str]:
+    """Compare a project without its override file and with it."""
+    for mount in local_mounts.list_mounts(original):
+        if not _is_removed(merged, mount.service, mount.target) or mount.is_proven_code:
+            continue
+        removal = f"The override file hides '{mount.title}' from '{mount.service}'"
+        # The loader warns of a folder that it would have made a volume.
+        if mount.is_writable and not mount.is_empty_in_clone:
+            yield (
+                f"{removal}, so a release can delete the files that are written there. Mount "
+                "a named volume at each folder with data. If the rest is code that the image "
+                f"contains, {homes.advise_ephemeral(mount.target)}."
+            )
+        elif not (mount.is_writable or mount.is_in_home or mount.is_in_image):
+            yield f"{removal}. If the service needs it, add it under 'volumes: !override'."
+
+    for name, target, source in dict.fromkeys(_list_shared(original, merged)):
+        if _is_removed(merged, name, target):
+            yield (
+                f"The override file separates service '{name}' from the files that it shares "
+                f"at {target}. Add '- {source}:{target}' under its 'volumes: !override'."
+            )
+
+
+def _list_shared(
+    original: compose.Project, merged: compose.Project
+) -> Iterator[tuple[str, str, str]]:
+    """List the original service, target and source of each volume that is still in use."""
+    volumes = [item for keys in merged.services.values() for item in keys["volumes"]]
+    used = {volume.get("source") for volume in volumes} & merged.volumes.keys()
+    for name, service in original.services.items():
+        for volume in service["volumes"]:
+            if volume.get("source") in used:
+                yield name, posixpath.normpath(volume["target"]), volume["source"]
+
+    for inner in local_mounts.list_mounts(merged):
+        is_written = inner.is_writable or local_folders.is_empty(inner.path)
+        if is_written and inner.is_empty_in_clone and not inner.is_database_storage:
+            for outer in local_mounts.list_mounts(original):
+                if outer.path in inner.path.parents and outer.service != inner.service:
+                    yield outer.service, outer.locate(inner.path), inner.title
+
+
+def _is_removed(project: compose.Project, name: str, target: str) -> bool:
+    """True if a deployed service neither mounts a path nor declares it disposable."""
+    if name not in project.services:
+        return False
+    service = project.services[name]
+    targets = [posixpath.normpath(volume["target"]) for volume in service["volumes"]]
+    spec = {"Labels": service.get("deploy", {}).get("labels", {})}
+    return target not in targets and not homes.is_ephemeral(spec, target)

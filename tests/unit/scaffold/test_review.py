@@ -1,0 +1,121 @@
+"""What `init` asks on a terminal, and what it reports as open, backed up and missing."""
+
+import json
+import os
+import re
+
+import pytest
+import yaml
+
+from azure_swarm import compose, scaffold
+from azure_swarm.components.swarm import compose_stack
+from azure_swarm.engine_api import Service
+from azure_swarm.scaffold import project, review
+from tests.unit.scaffold import repository
+
+PIN = "git+https://example.org/azure-swarm.git@1234567"
+SHOP = """\
+services:
+  web: {build: ., ports: ["8000:8000"], volumes: ["${PWD}:/app"], networks: [cache]}
+  worker: {build: ., command: celery, secrets: [key], volumes: [".:/app", "./a.json:/a.json"]}
+  proxy: {image: nginx, ports: ["80:80"], volumes: ["./media:/www"]}
+networks: {cache: {external: true}}
+secrets: {key: {external: true}}
+"""
+IMAGE = (
+    f"{repository.COPIES_ALL}VOLUME /app\nHEALTHCHECK CMD curl http://localhost:8000"
+)
+FILES = {"compose.yaml": SHOP, "Dockerfile": IMAGE, "media/a.png": "x", "a.json": "1"}
+
+
+def list_web_volumes(repo):
+    services = scaffold.deploy(repo.folder / "deploy", "dev").all("swarm:index:Service")
+    (web,) = [each.inputs["spec"] for each in services if each.name == "app_web"]
+    return {mount["Target"]: mount["Source"] for mount in Service(web).volumes}
+
+
+def test_open_choices_are_reported_and_their_comments_can_be_enabled(repo):
+    repo.write(FILES)
+
+    report = project.create(repo.folder, location="westus", pin=PIN)
+
+    assert (len(report.open_choices), report.backed_up) == (2, [])
+    assert list(report.stacks) == ["dev", "test", "prod"]
+    assert "HEALTHCHECK" in str(report.warnings)
+    assert "is mounted read-only" in str(report.warnings)
+    external = [line.partition(" must")[0] for line in report.missing]
+    assert external == ["The external network cache", "The external secret key"]
+    with pytest.raises(compose.ComposeError, match="writable mount"):
+        list_web_volumes(repo)
+
+    file = repo.folder / "deploy/compose.override.yaml"
+    file.write_text(re.sub(r"(?m)^#(?! \S)", "", file.read_text()))
+    assert list_web_volumes(repo) == {"/app/media": "app_media"}
+
+
+def test_a_terminal_is_asked_and_the_image_volume_does_not_keep_code(repo, monkeypatch):
+    repo.write({**FILES, "bills/.keep": ""})
+    keyboard, terminal = os.openpty()
+    with open(keyboard, "wb", buffering=0) as keys, open(terminal) as stdin:
+        monkeypatch.setattr("sys.stdin", stdin)
+        keys.write(b"\n\nbills\n\x04")
+
+        report = project.create(repo.folder, location="westus", pin=PIN)
+
+    assert (report.open_choices, report.backed_up) == ([], ["app_bills", "app_media"])
+    assert list_web_volumes(repo) == {
+        "/app/bills": "app_bills",
+        "/app/media": "app_media",
+    }
+
+
+def test_the_advice_for_external_objects_deploys_them(repo):
+    repo.write({**FILES, "key.txt": "x"})
+    repo.adapt(**yaml.safe_load(SHOP))
+
+    repo.replace_override(
+        f"{repo.override}\nnetworks: {{cache: {{external: false}}}}\n"
+        "secrets: {key: {external: false, file: key.txt}}"
+    )
+
+    assert compose_stack.list_external(repo.model) == set()
+
+
+def find_missing(repo, prod):
+    web = {"image": "x:${TAG:?}", "env_file": ["a.env", "b.env"], "secrets": ["a", "b"]}
+    repo.write({"a.env": "APP_DEBUG=true\nNAME=dev", "a.txt": "x"})
+    repo.adapt({"web": web}, secrets={"a": {"file": "a.txt"}, "b": {"file": "b.txt"}})
+    repo.write(
+        {
+            "deploy/Pulumi.yaml": "name: app",
+            "deploy/Pulumi.prod.yaml": json.dumps({"config": prod}),
+        }
+    )
+    return review.MissingValues(
+        repo.draft.application, repo.folder / "deploy", repo.folder
+    )
+
+
+def test_debug_settings_of_a_file_to_import_are_named(repo):
+    missing = find_missing(repo, {})
+
+    (warning,) = missing.list_warnings()
+    assert (
+        "a.env has development settings, which can expose secrets: APP_DEBUG."
+        in warning
+    )
+    # One variable, two env files and two secrets.
+    assert len(list(missing.list_advice())) == 5
+
+
+def test_values_that_prod_stores_are_not_missing(repo):
+    hidden = {"secure": "v1:x"}
+    prod = {
+        "app:envFiles": {"../a.env": hidden, "../b.env": hidden},
+        "app:secrets": {"app_a": hidden, "b": hidden},
+        "app:variables": {"TAG": "1"},
+    }
+
+    missing = find_missing(repo, prod)
+
+    assert [*missing.list_advice(), *missing.list_warnings()] == []
