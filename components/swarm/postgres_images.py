@@ -34,10 +34,8 @@ def extract(
     if build := model.builds.get(model.built_by.get(key, key)):
         is_promoted = update.record.promotion or update.request.promotion
         image = "" if copies_images or is_promoted else _find_base(build)
-        # An unchanged build is not repeated when its base image's tag moves. A refused run
-        # has already recorded its base image.
-        is_retry = spec["Name"] in update.record.failed and _STABLE.search(image)
-        if not is_retry and not image_volumes.is_new(image):
+        # An unchanged build is not repeated when its base image's tag moves.
+        if not _STABLE.search(image) and not image_volumes.is_new(image):
             return partial
     added = {"Image": image, "Env": postgres.list_overrides(spec)}
     service = Service(partial)

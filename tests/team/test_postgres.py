@@ -2,6 +2,7 @@
 
 import pytest
 
+from azure_swarm.providers.swarm.transport import image_configs
 from tests.doubles.postgres_image import HOME
 from tests.team.data_story import LARGER, ON_WORKER, PGDATA, UP, Story, service
 
@@ -82,14 +83,17 @@ def test_a_build_is_checked_by_its_base_image_and_by_its_result(fast_lab):
 
 
 @pytest.mark.long
-def test_an_unchanged_build_is_not_refused_when_its_base_tag_moves(fast_lab):
+@pytest.mark.parametrize("tag", ["16", "latest"])
+def test_the_base_of_an_unchanged_build_is_not_read_again(fast_lab, monkeypatch, tag):
     fast_lab.tags["postgres:latest"] = "16"
     story = Story(fast_lab, db=_make_database(16))
-    story.up(db=_build_from(story, "postgres:latest"))
-    fast_lab.tags["postgres:latest"] = "17"
+    story.up(db=_build_from(story, f"postgres:{tag}"))
+    read = []
+    monkeypatch.setattr(image_configs, "read", lambda image, *_: read.append(image))
 
-    with story.keeping(PGDATA):
-        story.up(web=service())
+    story.up(web=service())
+
+    assert set(read) == {"box:1"}
 
 
 def test_an_upgrade_is_undone_by_a_revert_but_not_by_rollback_or_restore(fast_lab):

@@ -204,7 +204,10 @@ class Swarm(kit.ResourceType):
 
         found = await self._client.try_read(needs_repair)
         if found is not None:
-            await self._client.try_read(postgres_files.check_plan)
+            accepted = _read_mounts(state)
+            await self._client.try_read(
+                lambda client: postgres_files.check_plan(client, accepted)
+            )
         client = self._client.find()
         lost_quorum = found is None and client is not None and client.lacks_leader
         if found or lost_quorum:

@@ -10,7 +10,15 @@ import posixpath
 from collections.abc import Collection
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, Service, disk, homes, mounts, postgres
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    databases,
+    disk,
+    homes,
+    mounts,
+    postgres,
+)
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import images
 from azure_swarm.providers.swarm.transport import image_configs
@@ -20,12 +28,19 @@ from azure_swarm.providers.swarm.volumes import copies, data_loss
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
 
-async def check_plan(client: SwarmClient) -> None:
-    """Check the images that the `Swarm` resource was told about, before any service changes."""
+async def check_plan(client: SwarmClient, accepted: ApiObject) -> None:
+    """Check the images that the `Swarm` resource was told about, before any service changes.
+
+    `accepted` is its previous plan. A base image is read once, because that counts as a pull.
+    """
     for name, spec in client.planned_mounts.items():
-        if Service(spec).image:
-            services = await client.request("GET", "/services") or []
-            live = next((one for one in services if Service(one).name == name), None)
+        image = Service(spec).image
+        if not image:
+            continue
+        services = await client.request("GET", "/services") or []
+        live = next((one for one in services if Service(one).name == name), None)
+        is_pulled = image == Service(live).labels.get(databases.IMAGE_LABEL)
+        if is_pulled or spec != accepted.get(name):
             await check(client, name, await images.Images().predict(client, spec, live))
 
 
