@@ -1,10 +1,11 @@
 """Lists and changes the entries of an env file, and leaves all other lines as they are."""
 
+import contextlib
 import pathlib
 from collections.abc import Iterable
 
 from azure_swarm import wording
-from azure_swarm.compose import env_files, env_sources, errors
+from azure_swarm.compose import debug_settings, env_files, env_sources, errors
 
 _ESCAPES = str.maketrans(
     {"\\": "\\\\", '"': '\\"', "$": "$$", "\n": "\\n", "\r": "\\r"}
@@ -33,6 +34,15 @@ class EnvFile:
     def entries(self) -> dict[str, str]:
         """The assignments as they are written, by name."""
         return {name: self._text[span].rstrip("\r") for name, span in self._positions}
+
+    def list_debug_settings(self) -> list[str]:
+        """List the names of the entries that select a debug or development mode."""
+        values: dict[str, str] = {}
+        for line in self.entries.values():
+            # A literal file may have lines that are invalid in a `.env`.
+            with contextlib.suppress(errors.FileError):
+                env_files.read_dotenv(self._file, values, {}, line.encode())
+        return sorted(debug_settings.choose_replacements(values))
 
     def make_with(self, name: str, value: str) -> bytes:
         """Return the content with an entry set to a value. Raise a `FileError`."""

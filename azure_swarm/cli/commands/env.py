@@ -1,5 +1,6 @@
 """Store `.env` and other env files in a stack's settings, encrypted."""
 
+import contextlib
 import getpass
 import json
 import os
@@ -42,7 +43,11 @@ def run(stack: Stack, action: str, name: str, file: str, as_json: bool) -> int:
     try:
         files = _Files(stack)
         if action == "import":
-            files.save(files.plan_import(name, file))
+            contents = files.plan_import(name, file)
+            if _connect_terminal(name):
+                files.confirm_overwriting(contents)
+            files.save(contents)
+            files.warn_of_debug_settings(contents)
         elif action == "set":
             files.save(files.plan_set(name, file))
         elif action == "remove":
@@ -121,6 +126,42 @@ class _Files:
             )
         return {file: self._open(file).make_without(name)}
 
+    def confirm_overwriting(self, contents: _Changes) -> None:
+        """Ask before stored entries are changed or removed. Raise a `ToolError` for a no."""
+        stack = self._stack
+        # In an invalid file, a part of a value can look like a name.
+        env_settings.check(stack, self._stored, contents)
+        lines = [
+            f"{env_sources.show(file)}:{self._describe(file, content)}"
+            for file, content in contents.items()
+            if self._open(file).entries.items()
+            - self._parse(file, content).entries.items()
+        ]
+        if not lines:
+            return
+        lines.append(f"Overwrite the values that stack {stack.name} stores?")
+        # The command may print JSON on stdout.
+        with (
+            contextlib.redirect_stdout(sys.stderr),
+            contextlib.suppress(operate.ToolError),
+        ):
+            if messages.confirm("\n".join(lines)):
+                return
+        raise operate.ToolError(
+            f"Nothing was imported. '{stack.hints.env('set', 'NAME')}' sets a single entry."
+        )
+
+    def warn_of_debug_settings(self, contents: _Changes) -> None:
+        """Name the debug settings in imported files."""
+        for file, content in contents.items():
+            if names := self._parse(file, content).list_debug_settings():
+                path = env_sources.show(file)
+                command = self._stack.hints.env("set", names[0], "--file", path)
+                terminal.log(
+                    f"Warning: {path} has debug settings, which can expose secrets: "
+                    f"{', '.join(names)}. For production, change each as in '{command}'."
+                )
+
     def save(self, contents: _Changes) -> None:
         """Store the contents that differ, and report the names of the changed entries."""
         stack = self._stack
@@ -128,7 +169,11 @@ class _Files:
         if not changes:
             terminal.log(f"Stack {stack.name} already stores these values.")
             return
-        lines = [self._describe(file, content) for file, content in changes.items()]
+        lines = [
+            f"Stored {env_sources.show(file)} in stack {stack.name}."
+            + self._describe(file, content)
+            for file, content in changes.items()
+        ]
         env_settings.write(stack, self._stored, changes)
         self._stored.contents |= changes
 
@@ -141,20 +186,22 @@ class _Files:
 
     def _describe(self, file: pathlib.Path, content: bytes) -> str:
         old = self._open(file).entries
-        new = env_editing.EnvFile(file, content, self._uses).entries
+        new = self._parse(file, content).entries
         groups = {
             "Added": new.keys() - old.keys(),
             "Changed": {name for name in new if old.get(name, new[name]) != new[name]},
             "Removed": old.keys() - new.keys(),
         }
-        sentences = [f"Stored {env_sources.show(file)} in stack {self._stack.name}."]
-        for verb, names in groups.items():
-            if names:
-                sentences.append(f"{verb}: {', '.join(sorted(names))}.")
-        return " ".join(sentences)
+        return "".join(
+            f" {verb}: {', '.join(sorted(names))}."
+            for verb, names in groups.items()
+            if names
+        )
 
     def _open(self, file: pathlib.Path) -> env_editing.EnvFile:
-        content = self._stored.contents.get(file, b"")
+        return self._parse(file, self._stored.contents.get(file, b""))
+
+    def _parse(self, file: pathlib.Path, content: bytes) -> env_editing.EnvFile:
         return env_editing.EnvFile(file, content, self._uses)
 
     def _locate(self, path: str) -> pathlib.Path:
@@ -193,6 +240,16 @@ class _Files:
                 "The imported file may be empty."
             )
         return files[0]
+
+
+def _connect_terminal(source: str) -> bool:
+    """Return whether a user can answer. If stdin was the source, reopen it on the terminal."""
+    if os.environ.get("CI") or not sys.stderr.isatty():
+        return False
+    if source in ("/dev/stdin", "/dev/fd/0"):
+        with contextlib.suppress(OSError):
+            os.dup2(os.open("/dev/tty", os.O_RDONLY), 0)
+    return sys.stdin is not None and sys.stdin.isatty()
 
 
 def _read_value(name: str) -> str:

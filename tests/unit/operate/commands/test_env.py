@@ -2,6 +2,11 @@
 
 import io
 import json
+import os
+import re
+import shlex
+import subprocess
+import sys
 
 import pytest
 
@@ -9,6 +14,7 @@ from azure_swarm import compose, operate
 from azure_swarm.cli import parsing
 from azure_swarm.cli.commands import env
 from azure_swarm.operate import clouds, env_settings, projects, stacks
+from tests import checkout
 
 _PROJECT = "name: notes\nconfig: {applications: {default: [notes=../compose.yaml]}}"
 _COMPOSE = """
@@ -99,6 +105,100 @@ def test_a_second_import_names_the_changes(run, tmp_path, capsys):
     assert "Added: NEW. Changed: A. Removed: URL." in capsys.readouterr().err
 
 
+def test_an_import_names_debug_settings_and_the_command_that_changes_them(
+    run, stack, tmp_path, capsys
+):
+    (tmp_path / "web.env").write_text(
+        'APP_DEBUG="true" # A\nAPP_ENV=dev-MARKER\nDEBUG=0'
+    )
+
+    run("import")
+    shown = capsys.readouterr().err
+    action, name, _, file = shlex.split(
+        re.search("as in '.*env (set .*?) -s", shown)[1]
+    )
+    run(action, name, file, stdin=b"false")
+
+    assert re.findall(r"(\S+) has debug settings.*?: (.*?)\.", shown) == [
+        ("web.env", "APP_DEBUG, APP_ENV")
+    ]
+    assert "MARKER" not in shown
+    assert load_web(stack)["environment"]["APP_DEBUG"] == "false"
+
+
+@pytest.fixture
+def import_again(run, stack, tmp_path, monkeypatch):
+    """Return a function that replaces a stored raw.env, with an answer on a terminal."""
+    (tmp_path / "raw.env").write_text("WORD=MARKER-prod\nKEY=MARKER")
+    run("import")
+    monkeypatch.delenv("CI", raising=False)
+    monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
+    keyboard, terminal = os.openpty()
+
+    def import_again(content, typed):
+        (tmp_path / "raw.env").write_text(content)
+        os.write(keyboard, typed)
+        monkeypatch.setattr("sys.stdin", stdin)
+        monkeypatch.setattr("sys.stderr.isatty", lambda: True)
+        env.run(stack, "import", "", "", as_json=True)
+
+    with open(terminal) as stdin:
+        yield import_again
+    os.close(keyboard)
+
+
+@pytest.mark.parametrize("typed", [b"no\n", b"\n", b"\x04"])
+@pytest.mark.parametrize(
+    ("content", "change"),
+    [("WORD=MARKER\nKEY=MARKER", "Changed: WORD."), ("KEY=MARKER", "Removed: WORD.")],
+)
+def test_stored_entries_stay_without_a_yes(
+    import_again, stack, capsys, content, change, typed
+):
+    before = dict(stack.pulumi.files)
+
+    with pytest.raises(operate.ToolError, match="Nothing was imported"):
+        import_again(content, typed)
+
+    shown = capsys.readouterr().err
+    assert f"raw.env: {change}\nOverwrite the values that stack prod stores?" in shown
+    assert "MARKER" not in shown
+    assert stack.pulumi.files == before
+
+
+def test_a_yes_overwrites_entries_and_leaves_stdout_to_json(
+    import_again, stack, capsys
+):
+    import_again("WORD=new", b"yes\n")
+
+    assert load_web(stack)["environment"]["WORD"] == "new"
+    assert {"file": "raw.env", "names": ["WORD"]} in json.loads(capsys.readouterr().out)
+
+
+def test_new_entries_and_comments_need_no_answer(import_again, stack):
+    import_again("# A\r\nKEY=MARKER\r\nWORD=MARKER-prod\r\nNEW=1", b"no\n")
+
+    assert load_web(stack)["environment"]["NEW"] == "1"
+
+
+@pytest.mark.parametrize("variable", ["CI", "PULUMI_SKIP_CONFIRMATIONS"])
+def test_a_script_on_a_terminal_needs_no_answer(
+    import_again, stack, monkeypatch, variable
+):
+    monkeypatch.setenv(variable, "true")
+
+    import_again("WORD=new", b"no\n")
+
+    assert load_web(stack)["environment"]["WORD"] == "new"
+
+
+def test_an_invalid_file_is_refused_before_its_lines_are_named(import_again, capsys):
+    with pytest.raises(operate.ToolError, match="must be NAME=value"):
+        import_again("KEY=-----BEGIN KEY\nMARKER==\n-----END KEY", b"yes\n")
+
+    assert "MARKER" not in capsys.readouterr().err
+
+
 def test_one_invalid_file_stops_the_whole_import(run, stack, tmp_path):
     run("import")
     before = dict(stack.pulumi.files)
@@ -179,3 +279,33 @@ def test_a_value_among_the_arguments_is_refused_and_not_repeated(value, capsys):
     error = capsys.readouterr().err
     assert "standard input" in error
     assert "MARKER" not in error
+
+
+def test_the_answer_comes_from_the_terminal_if_stdin_is_the_file():
+    program = (
+        "from azure_swarm.cli.commands import env;"
+        "print(env._connect_terminal('.env'), env._connect_terminal('/dev/fd/0'), input())"
+    )
+    keyboard, terminal = os.openpty()
+    os.write(keyboard, b"no\n")
+
+    shown = subprocess.check_output(
+        [
+            "setsid",
+            "--ctty",
+            "--wait",
+            "sh",
+            "-c",
+            'echo yes | "$0" -c "$1"',
+            sys.executable,
+            program,
+        ],
+        stdin=terminal,
+        stderr=terminal,
+        env=os.environ | {"CI": "", "PYTHONPATH": str(checkout.ROOT)},
+        timeout=60,
+    )
+    os.close(keyboard)
+    os.close(terminal)
+
+    assert shown == b"False True no\n"
