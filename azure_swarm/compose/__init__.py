@@ -17,9 +17,10 @@ reads it. A file passes through the modules in this order:
 `attach_local_files`
     data_folders     turns folders for data into volumes; `local_folders` looks into them
     dockerignore     names the private files that a build would get
+    health_checks    warns of workers that inherit a web server's `HEALTHCHECK`
     local_files      turns mounts of local files into configs
 `convert`, which `conversion` leads
-    aliases          finds the container names and links that do not resolve
+    aliases          finds the host names that work only with Docker Compose
     labels           makes scheduled jobs, and checks ranges of replicas
     engine_rules     refuses what a swarm would refuse
     service_specs    makes the spec of each service, with `container_specs`

@@ -23,6 +23,7 @@ _HOST_WITH_PORT = re.compile(r"(?<![\w.-])[\w.-]+(?=:\d)")
 _NOT_A_HOST = re.compile(r"(USER|USERNAME|PASSWORD|DATABASE|DB_NAME|POSTGRES_DB)$")
 # A folder with more entries has source code or data, and not configuration.
 _MOST_ENTRIES = 100
+_DOCKER_HOST = "host.docker.internal"
 
 
 def list_missing(project: model.Project) -> dict[str, list[str]]:
@@ -69,6 +70,23 @@ def list_notices(project: model.Project) -> list[model.Notice]:
             notice = dataclasses.replace(notice, is_harmless=False)
         notices.append(notice)
     return notices
+
+
+def warn_of_docker_host(project: model.Project) -> None:
+    """Warn of services that expect the developer's machine at `host.docker.internal`."""
+    for name, service in project.services.items():
+        entries = [entry.partition(":") for entry in service.get("extra_hosts", [])]
+        address = {host: address for host, _, address in entries}.get(_DOCKER_HOST)
+        files = [re.sub("#.*", "", text) for text in _read_files(project, service)]
+        is_used = _DOCKER_HOST in "\n".join([_join_settings(project, service), *files])
+        if address == "host-gateway" or (is_used and not address):
+            effect = "is the task's node" if address else "does not resolve"
+            reason = (
+                f"cannot reach your machine, since {_DOCKER_HOST} {effect} on a swarm. "
+                "Use the name of a service or an external server. To reach the node, map "
+                "another name to host-gateway in extra_hosts"
+            )
+            project.warn(("services", name), reason)
 
 
 def list_links(project: model.Project, name: str) -> list[tuple[str, str]]:

@@ -554,4 +554,5 @@ def _list_warnings(project: model.Project) -> list[model.Notice]:
     for key in project.volumes:
         if key not in mounted:
             project.ignore(("volumes", key), "no service mounts it", is_harmless=True)
+    aliases.warn_of_docker_host(project)
     return model.condense(aliases.list_notices(project))

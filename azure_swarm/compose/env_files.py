@@ -61,6 +61,7 @@ _ESCAPES = {
 # What `docker stack deploy` keeps in a value, and Docker Compose does not.
 _KEPT = {
     "its quotes": re.compile(r"""^(["']).*\1$"""),
+    "its doubled dollar signs": re.compile(r"\$\$"),
     "the comment after it": re.compile(" # "),
     "the whitespace around it": re.compile(r"^\s|\s$"),
 }
@@ -175,6 +176,13 @@ def read_literal(
             for kept, pattern in _KEPT.items()
             if pattern.search(value)
         ]
+        # A password's hash also has dollar signs, but they do not name other entries.
+        names_entry = variables.keys() & re.findall(r"\$(\w+)", value)
+        if names_entry or re.search(r"\$\{\w.*\}", value):
+            reasons.append(
+                "keeps its variables unexpanded, since docker stack deploy takes each line "
+                "literally. Write the full value, or remove 'version' from the compose file"
+            )
         if character := characters.find_pasted(value):
             reasons = [characters.explain_pasted(character)]
         for reason in reasons:

@@ -30,6 +30,10 @@ _WITHOUT_DEFAULT = re.compile(
 )
 _MAXIMUM_DEPTH = 20
 
+LEADING_PWD = re.compile(r"^\$(PWD|\{PWD\})(?=[/:]|$)")
+PROJECT_FOLDER = "./$PWD"
+"""What a mount's source begins with after `mark_project_folder` and interpolation."""
+
 Notify = Callable[[str], None]
 """Gets the name of a variable that is not set and has no default."""
 
@@ -89,12 +93,28 @@ def refuse(
     file, line = place
     text = refusal.text
     missing = refusal.missing
-    if unset:
+    if unset == ["PWD"]:
+        text += " The variable PWD is not set, so write the path without it."
+    elif unset:
         names = ", ".join(unset)
         subject = f"variables {names} are" if unset[1:] else f"variable {names} is"
         text = f"{text.removesuffix('.')}, since the {subject} not set."
         missing = missing or ("variable", unset[0])
     return errors.KeyRefused(file, text, line, refusal.path, missing)
+
+
+def mark_project_folder(
+    path: errors.Path, text: str, environment: Mapping[str, str]
+) -> str:
+    """Mark an unset `${PWD}` at the start of a mount's source as the project's folder.
+
+    Elsewhere it stays unset, because its value would differ between machines.
+    """
+    is_mount = path[0] == "services" and path[2:3] == ("volumes",)
+    has_source = path[4:] == ("source",) or (not path[4:] and ":" in text)
+    if is_mount and has_source and LEADING_PWD.match(text) and "PWD" not in environment:
+        return LEADING_PWD.sub(PROJECT_FOLDER.replace("$", "$$"), text)
+    return text
 
 
 def interpolate(

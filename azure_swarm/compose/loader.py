@@ -431,7 +431,7 @@ class _Loader:
 
             try:
                 replaced = interpolation.replace_variables(
-                    text,
+                    interpolation.mark_project_folder(path, text, environment),
                     environment,
                     on_unset,
                     literal=is_stack,

@@ -10,7 +10,6 @@ one that git knows, and what editors and systems leave in a folder stays behind.
 """
 
 import hashlib
-import itertools
 import os
 import pathlib
 import posixpath
@@ -25,6 +24,7 @@ from azure_swarm.compose import (
     data_folders,
     dockerignore,
     errors,
+    health_checks,
     local_folders,
     model,
     sections,
@@ -37,14 +37,9 @@ _NAME_LENGTH = 12
 _PRIVATE_KEY = re.compile(rb"^-----BEGIN [A-Z0-9 ]*PRIVATE KEY", re.MULTILINE)
 _ADD_READ_ONLY = "add :ro (read_only: true in the long form)"
 _USE_IMAGE = (
-    "Let the service's Dockerfile COPY the files into the image, and remove the mount. "
+    "let the service's Dockerfile COPY the files into the image, and remove the mount. "
     "To keep it for development, remove it in an override file with "
     "'volumes: !override [...]', which lists only the other mounts."
-)
-# Containers read these files, but do not write them.
-_READ_FILE = re.compile(
-    r"/(etc/nginx|docker-entrypoint-initdb\.d)/.*"
-    r"|.*(\.(sql|sh|ini|cnf|ya?ml|template)|/Caddyfile)"
 )
 
 
@@ -58,6 +53,7 @@ def attach(
     Warn of folders that the nodes must have, and of private files that builds get. A mount
     that is already `deployed` keeps its meaning.
     """
+    data_folders.keep_bind_mounts(project, deployed)
     data_folders.warn_of_host_folders(project)
     data = data_folders.declare_volumes(project, deployed)
 
@@ -90,6 +86,7 @@ def attach(
         service["volumes"] = volumes
     data_folders.keep_owners(project, data.values(), deployed)
     dockerignore.warn_of_private_files(project)
+    health_checks.warn_of_inherited(project)
 
     for key, volume in project.volumes.items():
         device = volume.get("driver_opts", {}).get("device")
@@ -121,16 +118,18 @@ def _replace_mount(
         if not written.startswith("~"):
             raise
         raise errors.Refusal(
-            "must be a named volume for data, or else a path beside this file, "
-            "since ~ is your home directory on this machine, "
+            "must be a named volume for data, or a path beside this file for code or "
+            "configuration, since ~ is your home directory on this machine, "
             f"from which no files are deployed {wording.spell(sections.UNLESS_ALLOWED)}; "
             f"got {errors.show(written)}."
         ) from refusal
     if not volume.get("target"):
         raise errors.Refusal("must have a target, since its type is bind.")
 
-    if source not in data and not volume.get("read_only") and os.path.isdir(source):
-        _refuse_source_code(project, service, source)
+    # A socket cannot be copied either.
+    is_folder = os.path.exists(source) and not os.path.isfile(source)
+    if is_folder and source not in data and not volume.get("read_only"):
+        raise errors.Refusal(_explain_writable_folder(project, source))
     data_folders.check_nesting(project, path, source, data)
     if source in data:
         named = volume | {"type": "volume", "source": data[source]}
@@ -147,23 +146,20 @@ def _replace_mount(
     is_file = stored.exists(source)
     # Making a deployed tmpfs read-only would restart the tasks, and so discard their files.
     is_writable = any(_has_writable_tmpfs(spec, volume["target"]) for spec in deployed)
-    if not is_file:
-        _refuse_writable_folder(volume)
-        if local_folders.is_empty(source):
-            effect = "is lost when the task ends" if is_writable else "is rejected"
-            reason = (
-                "is an empty folder in memory, and anything that the container writes "
-                f"there {effect}. Use a named volume for data"
-            )
-            project.warn(path, reason)
-    elif not volume.get("read_only"):
+    if not is_file and local_folders.is_empty(source):
+        effect = "is lost when the task ends" if is_writable else "is rejected"
         reason = (
-            "is mounted read-only, since the nodes only get a copy of the file; "
-            f"{_ADD_READ_ONLY}, or use a named volume if the container writes to it"
+            "is an empty folder in memory, and anything that the container writes "
+            f"there {effect}. Use a named volume for data"
         )
-        project.warn(
-            path, reason, is_harmless=bool(_READ_FILE.fullmatch(volume["target"]))
+        project.warn(path, reason)
+    elif is_file and not volume.get("read_only"):
+        reason = (
+            "is mounted read-only, since the nodes only get a copy of the file, so writes "
+            f"are not kept. If the service only reads it, {_ADD_READ_ONLY}. "
+            "Otherwise keep the file in a named volume"
         )
+        project.warn(path, reason)
 
     files = [source] if is_file else _list_files(project, path, source)
     configs = []
@@ -196,51 +192,25 @@ def _has_writable_tmpfs(spec: ApiObject, target: str) -> bool:
     return mount.get("Type") == "tmpfs" and not mount.get("ReadOnly")
 
 
-def _refuse_source_code(
-    project: model.Project,
-    service: dict[str, Any],
-    folder: pathlib.Path,
-) -> None:
-    """Refuse a writable folder that belongs in the image, and not in a volume or in configs."""
+def _explain_writable_folder(project: model.Project, folder: pathlib.Path) -> str:
+    """Return the refusal of a folder that may hold code, configuration or data."""
     if local_folders.is_empty(folder):
-        return
-    contexts = [
-        pathlib.Path(builder["build"]["context"])
-        for builder in project.services.values()
-        if "build" in builder
-        and (builder is service or builder.get("image", "") == service.get("image"))
-    ]
-    roots = [project.directory, *contexts]
-    is_whole = any(root.is_relative_to(folder) for root in roots)
-    is_built = any(folder.is_relative_to(context) for context in contexts)
-    files = filter(_has_content, local_folders.find_entries(folder))
-    is_large = any(itertools.islice(files, MOST_FILES, None))
-    if not (is_whole or is_built or is_large):
-        return
-
-    text = f"must not mount {folder}, since the nodes cannot reach it. {_USE_IMAGE}"
-    if not is_whole:
-        text += " If the service writes data there, let git ignore the folder's files."
-    raise errors.Refusal(text)
-
-
-def _has_content(file: pathlib.Path) -> bool:
-    return os.path.isfile(file) and file.stat().st_size > 0
-
-
-def _refuse_writable_folder(volume: dict[str, Any]) -> None:
-    if volume.get("read_only"):
-        return
-    folder = pathlib.Path(volume["source"])
-    if local_folders.is_empty(folder):
-        raise errors.Refusal(
+        return (
             "must be a named volume, since the nodes cannot write to this "
             f"machine; got the empty folder {folder}."
         )
-    raise errors.Refusal(
-        f"must be read-only, since the nodes only get a copy of {folder}; "
-        f"use a named volume for data, or else {_ADD_READ_ONLY}."
-    )
+    sentences = [
+        f"must not be a writable mount of {folder}, since the nodes cannot reach it.",
+        f"If it holds code, {_USE_IMAGE}",
+        "If it holds data, mount a named volume at the data's folder in every service that "
+        "uses it. Local files are not copied to the volume.",
+    ]
+    # A copy of the whole project would include .env and .git.
+    if not project.directory.is_relative_to(folder):
+        sentences.append(
+            f"If it holds configuration of up to {MOST_FILES} files, {_ADD_READ_ONLY}."
+        )
+    return " ".join(sentences)
 
 
 def _list_files(
@@ -269,7 +239,7 @@ def _list_files(
     if len(files) > MOST_FILES:
         raise errors.Refusal(
             f"must not mount {folder}, since it has {len(files)} files, and only "
-            f"{MOST_FILES} can be copied to the nodes. {_USE_IMAGE}"
+            f"{MOST_FILES} can be copied to the nodes. Instead, {_USE_IMAGE}"
         )
     for missing, why in (
         (empty, "an empty file cannot be deployed as a config"),

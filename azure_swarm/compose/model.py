@@ -30,6 +30,8 @@ class LocalPath(str):
 
     written = ""
     """The path as the file has it."""
+    without_pwd = ""
+    """The rest of a path that begins with an unset `${PWD}`."""
 
 
 class Place(NamedTuple):
@@ -347,6 +349,8 @@ class Project:
         raw = holding[-1].get(entry) if holding else None
         if place := self._find_place(path):
             raw = place.document.get(self.get_written(path))
+            if isinstance(raw, str):
+                raw = interpolation.LEADING_PWD.sub("", raw)
         return interpolation.list_unset(raw, self.options.environment)
 
     def make_notice(self, path: errors.Path, reason: str) -> Notice:

@@ -221,8 +221,11 @@ def _resolve_paths(
         has_drive = path[1:3] in (":\\", ":/")
         if has_drive or path.startswith(("/", "\\\\")):
             continue
-        local = model.LocalPath(_join(source.directory, path, options))
+        _, marker, rest = path.partition(interpolation.PROJECT_FOLDER)
+        base, path = (source.root, f".{rest}") if marker else (source.directory, path)
+        local = model.LocalPath(_join(base, path, options))
         local.written = path
+        local.without_pwd = rest
         volume["source"] = local
 
     for index, entry in enumerate(service.get("env_file", [])):

@@ -97,7 +97,7 @@ def test_a_folder_with_files_of_the_project_is_refused(clone, ignored, added):
     _write(clone, {".gitignore": ignored, "data/a": "a"})
     _git(clone, "add", "--force", added)
 
-    with pytest.raises(compose.KeyRefused, match="must be read-only"):
+    with pytest.raises(compose.KeyRefused, match="must not be a writable"):
         _convert(clone, "./data:/x")
 
 
@@ -105,7 +105,9 @@ def test_without_git_only_a_folder_with_files_is_refused(clone, monkeypatch):
     _write(clone, {".gitignore": "data", "data/a": "a", "empty/.gitkeep": ""})
     monkeypatch.setenv("PATH", "")
 
-    with pytest.raises(compose.KeyRefused, match=r"volumes\[2\] must be read-only"):
+    with pytest.raises(
+        compose.KeyRefused, match=r"volumes\[2\] must not be a writable"
+    ):
         _convert(clone, "./gone:/x, ./empty:/y, ./data:/z")
 
 

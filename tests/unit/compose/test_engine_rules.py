@@ -88,7 +88,7 @@ def test_what_keeps_tasks_from_starting_is_a_warning(tmp_path, keys, key, reason
         "healthcheck: {test: a -U a http://a.example/a http://a:pw@localhost}",
         "healthcheck: {test: curl http://a/}, hostname: a",
         "healthcheck: {test: curl http://a/}, extra_hosts: ['a:127.0.0.1']",
-        "extra_hosts: ['db:::1', 'host.docker.internal:host-gateway']",
+        "extra_hosts: ['db:::1', 'node:host-gateway']",
         "cap_add: [cap_net_admin], cap_drop: [ALL]",
         "sysctls: {net.core.somaxconn: 1024, kernel.shmmax: 1}",
         "ulimits: {nofile: 5, core: {soft: 1, hard: -1}}",

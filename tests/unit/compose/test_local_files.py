@@ -67,6 +67,8 @@ def test_a_file_without_ro_travels_with_a_warning(folder):
     assert _list_files(spec) == {"/x": ("main", 0o644)}
     assert notice.key == "volumes[0]"
     assert notice.reason.startswith("is mounted read-only")
+    assert "writes are not kept" in notice.reason
+    assert _convert(folder, "./nginx.conf:/x:ro").warnings == []
 
 
 @pytest.mark.parametrize("umask", [0o002, 0o027, 0o077])
@@ -258,15 +260,11 @@ def test_what_every_host_has_is_no_warning(folder, path):
     [
         (
             "./conf:/x",
-            "must be read-only, since the nodes only get a copy of FOLDER/conf; "
-            "use a named volume for data, or else add :ro "
-            "(read_only: true in the long form).",
+            "must not be a writable mount of FOLDER/conf, since the nodes cannot reach it.",
         ),
         (
             "{type: bind, source: ./conf, target: /x}",
-            "must be read-only, since the nodes only get a copy of FOLDER/conf; "
-            "use a named volume for data, or else add :ro "
-            "(read_only: true in the long form).",
+            "must not be a writable mount of FOLDER/conf, since the nodes cannot reach it.",
         ),
         (
             "./gone.conf:/x",
@@ -285,7 +283,8 @@ def test_what_every_host_has_is_no_warning(folder, path):
         ),
         (
             "~/x:/x:ro",
-            "must be a named volume for data, or else a path beside this file, "
+            "must be a named volume for data, or a path beside this file for code or "
+            "configuration, "
             "since ~ is your home directory on this machine, from which no files are "
             "deployed unless the setting composeAllowOutside or the option --allow-outside "
             "is on; got '~/x'.",

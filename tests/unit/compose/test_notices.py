@@ -43,9 +43,6 @@ def convert(tmp_path):
         "volumes: ['./conf:/conf:ro']",
         "volumes: ['/etc/localtime:/etc/localtime:ro,z']",
         "volumes: ['/etc/localtime:/etc/localtime:cached']",
-        "volumes: ['./cache.conf:/etc/nginx/conf.d/default.conf']",
-        "volumes: ['./init.sql:/init.sql']",
-        "volumes: ['./Caddyfile:/etc/caddy/Caddyfile']",
     ],
 )
 def test_a_key_without_consequence_is_harmless(convert, keys):
@@ -85,6 +82,10 @@ def test_the_files_of_a_development_machine_are_harmless(convert, tmp_path):
         "ports: ['10.0.0.4:8080:80']",
         "tmpfs: '/scratch:uid=1000'",
         "volumes: ['./cache.conf:/etc/cache.conf']",
+        "volumes: ['./cache.conf:/app/orders.yaml']",
+        "volumes: ['./cache.conf:/etc/nginx/conf.d/default.conf']",
+        "volumes: ['./init.sql:/init.sql']",
+        "volumes: ['./Caddyfile:/etc/caddy/Caddyfile']",
     ],
 )
 def test_a_key_with_a_possible_consequence_is_a_warning(convert, keys):
@@ -149,3 +150,66 @@ def test_limited_restarts_of_a_server_are_a_warning(convert):
 )
 def test_limited_restarts_within_a_window_or_of_a_job_have_no_notice(convert, keys):
     assert convert(keys) == []
+
+
+@pytest.mark.parametrize(
+    ("keys", "effect"),
+    [
+        ("environment: {DB: 'pg://a:MARKER@host.docker.internal'}", "does not resolve"),
+        ("volumes: ['./proxy.conf:/proxy.conf:ro']", "does not resolve"),
+        ("extra_hosts: ['host.docker.internal=host-gateway']", "is the task's node"),
+    ],
+)
+def test_the_name_of_the_developers_machine_is_a_warning(
+    convert, tmp_path, keys, effect
+):
+    (tmp_path / "proxy.conf").write_text("proxy_pass http://host.docker.internal:81;")
+
+    (notice,) = convert(keys)
+
+    assert f"host.docker.internal {effect}" in notice.reason
+    assert "MARKER" not in notice.reason
+    assert not notice.is_harmless
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        "command: ping host.docker.internal, extra_hosts: ['host.docker.internal:10.0.0.4']",
+        "command: ping node, extra_hosts: ['node:host-gateway']",
+        "volumes: ['./proxy.conf:/proxy.conf:ro']",
+    ],
+)
+def test_a_mapped_name_or_a_comment_has_no_notice(convert, tmp_path, keys):
+    (tmp_path / "proxy.conf").write_text("server web; # or host.docker.internal")
+
+    assert convert(keys) == []
+
+
+@pytest.mark.parametrize(
+    ("written", "expanded"),
+    [("a:${WORD}@db", "a:MARKER@db"), ("a:$WORD@db", "a:MARKER@db"), ("a$$b", "a$b")],
+)
+def test_a_value_that_version_3_does_not_expand_is_a_warning(
+    tmp_path, written, expanded
+):
+    (tmp_path / ".env").write_text(f"WORD=MARKER\nURL={written}")
+    file = tmp_path / "compose.yaml"
+    services = "services: {web: {image: web, env_file: .env}}"
+
+    file.write_text(f"version: '3.8'\n{services}")
+    before = compose.load([file], "st", environment={})
+    file.write_text(services)
+    after = compose.load([file], "st", environment={})
+
+    assert [(one.key, one.is_harmless) for one in before.notices] == [("URL", False)]
+    assert "MARKER" not in str(before.notices)
+    assert before.services["web"]["environment"]["URL"] == written
+    assert after.services["web"]["environment"]["URL"] == expanded
+    assert after.notices == []
+
+
+def test_a_password_hash_in_a_literal_file_has_no_notice(convert, tmp_path):
+    (tmp_path / "web.env").write_text("HASH=$2y$10$abc\nURL=a:word@db")
+
+    assert convert("env_file: web.env", "version: '3.8'") == []
