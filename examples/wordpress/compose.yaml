@@ -38,7 +38,7 @@ services:
       WORDPRESS_DB_PASSWORD: ${DB_PASSWORD}
     volumes:
       - uploads:/var/lib/wordpress/wp-content/uploads
-      - ./uploads.ini:/etc/php/8.4/apache2/conf.d/99-uploads.ini
+      - ./uploads.ini:/etc/php/8.4/apache2/conf.d/99-uploads.ini:ro
     healthcheck:
       test: ["CMD", "curl", "--fail", "--silent", "--output", "/dev/null", "http://localhost/"]
       interval: 10s
