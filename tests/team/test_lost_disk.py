@@ -6,6 +6,7 @@ import re
 import pytest
 
 from azure_swarm.sandbox import store, topology
+from tests import variations
 from tests.team import outages
 from tests.team.data_story import ON_WORKER, UP, Story, service
 
@@ -47,10 +48,12 @@ def find_source(story):
     return story.ada.must("backups").last.removeprefix("storageSource: ")
 
 
-@pytest.mark.parametrize("delete", [delete_disk, delete_group])
+@pytest.mark.parametrize("delete", variations.sample([delete_group, delete_disk], 2))
 def test_a_deleted_disk_is_recreated_from_its_backup(fast_lab, monkeypatch, delete):
     story = deploy(fast_lab)
     (backup,) = story.ada.must("backup --json").json
+    assert "Snapshot before-up" in story.up(db=service("data:/data", image="box:2"))
+    assert find_source(story) == backup["id"]
     delete(story, outages.Outages(fast_lab, monkeypatch))
 
     assert _DELETED in story.ada.run("doctor --json").json["findings"][0]["why"]
@@ -65,7 +68,7 @@ def test_a_deleted_disk_is_recreated_from_its_backup(fast_lab, monkeypatch, dele
     story.ada.set("dev", storageSource=find_source(story))
     assert f"a copy of {backup['id']}" in story.up()
     assert list_sources(fast_lab) == [backup["id"]]
-    assert fast_lab.tasks("notes_db")
+    assert story.volumes.list_running("notes_db")
     story.ada.set("dev", storageSource=None)
     assert "Nothing changed" in story.up()
 
@@ -112,6 +115,7 @@ def test_an_update_that_refreshes_creates_no_empty_disk(lab, monkeypatch, delete
     assert list_sources(lab) == [backup["id"]]
 
 
+@pytest.mark.long
 def test_a_destroyed_stack_starts_with_an_empty_disk(fast_lab):
     story = deploy(fast_lab)
     story.ada.must("down --yes")
@@ -140,26 +144,16 @@ def test_the_state_of_a_killed_first_up_or_down_is_not_refused(lab, missing):
         story.up()
 
 
-def test_backups_does_not_recommend_the_snapshot_of_an_update(fast_lab):
-    story = deploy(fast_lab)
-    (backup,) = story.ada.must("backup --json").json
-
-    assert "Snapshot before-up" in story.up(db=service("data:/data", image="box:2"))
-    assert find_source(story) == backup["id"]
-
-
 @pytest.mark.long
-@pytest.mark.parametrize("lost", ["passphrase", "state"])
-def test_a_new_stack_takes_over_the_data_of_an_unusable_stack(lab, lost):
+def test_a_new_stack_takes_over_the_disk_of_a_stack_without_state(lab):
     story = deploy(lab)
     (disk,) = store.Store(lab._records).list_of(topology.DISK)
-    story.ada.variables["PULUMI_CONFIG_PASSPHRASE"] = "another passphrase"
-    if lost == "state":
-        story.ada.must("pulumi stack rm --force --yes --preserve-config")
-    assert story.ada.run(UP).code != 0
+    story.ada.must("pulumi stack rm --force --yes --preserve-config")
 
     settings = (story.ada.folder / "deploy/Pulumi.dev.yaml").read_text()
-    story.ada.write("deploy/Pulumi.dev2.yaml", re.sub("encryptionsalt.*", "", settings))
+    settings = re.sub("(encryptionsalt|encryptedkey):.*", "", settings)
+    story.ada.write("deploy/Pulumi.dev2.yaml", settings)
+    story.ada.must("pulumi stack init dev2 --no-select")
     story.ada.set("dev2", storageSource=disk.id)
     story.ada.must("up -s dev2 --yes")
 

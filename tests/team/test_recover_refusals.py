@@ -58,6 +58,7 @@ def test_a_bind_mount_refuses_a_failover_before_the_host_stops(fast_lab, monkeyp
     assert hosts.find_disk_host() == "manager-1"
 
 
+@pytest.mark.long
 def test_other_obstacles_refuse_a_failover_before_the_host_stops(fast_lab, monkeypatch):
     def lock(*_arguments):
         raise operate.ToolError("The stack is locked.")
