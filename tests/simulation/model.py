@@ -72,7 +72,9 @@ class Model:
             if word.startswith("--target=")
         }
         run = _Run(self)
-        if command[0] == "refresh":
+        if command[0] == "preview":
+            work = _Preview(self).update(self.record())
+        elif command[0] == "refresh":
             work = run.refresh(targets)
         else:
             work = run.update(self.record() if command[0] == "up" else [])
@@ -515,6 +517,45 @@ class _Run:
         self._model.changes.append(pulumi_cli.Change(f"{verb}d", entry["urn"]))
 
 
+class _Preview(_Run):
+    """A preview of the swarm's resources, on a copy of the state."""
+
+    def __init__(self, model: Model) -> None:
+        trial = copy.copy(model)
+        trial.resources = [dict(entry) for entry in model.resources]
+        trial.changes = []
+        super().__init__(trial)
+
+    async def _apply(
+        self, item: Registration, entry: Entry | None, wanted: Entry
+    ) -> None:
+        if item.token.startswith("swarm:"):
+            await super()._apply(item, entry, wanted)
+
+    async def _create(
+        self,
+        process: experimental.Provider,
+        wanted: Entry,
+        replaced: Entry | None = None,
+    ) -> None:
+        inputs = wire.to_wire_map(wanted["inputs"])
+        await process.create(experimental.CreateRequest(wanted["urn"], inputs, 0, True))
+
+    async def _update(
+        self, process: experimental.Provider, entry: Entry, wanted: Entry, old: Any
+    ) -> None:
+        outputs = wire.to_wire_map(entry["outputs"])
+        inputs = wire.to_wire_map(wanted["inputs"])
+        await process.update(
+            experimental.UpdateRequest(
+                wanted["urn"], entry["id"], outputs, inputs, 0, [], True
+            )
+        )
+
+    async def _delete(self, entry: Entry, others: set[str]) -> None:
+        """Do nothing: a preview does not ask providers about deletions."""
+
+
 def _make_entry(item: Registration, inputs: Any) -> Entry:
     return {
         "urn": item.urn,
@@ -539,7 +580,7 @@ def _list_needed(entry: Entry) -> set[str]:
 
 
 def _has_no_process(entry: Entry) -> bool:
-    return entry["type"].startswith(_PROVIDERS) or entry["type"] in _KEYS
+    return entry["type"].startswith((_PROVIDERS, "docker:")) or entry["type"] in _KEYS
 
 
 def _is_text(value: Any) -> bool:

@@ -29,7 +29,7 @@ def _prepare_copy(source):
     return story
 
 
-def _list_changing_steps(story):
+def list_changing_steps(story, imports=1):
     """List the steps at which the next `up` changes a host or the swarm."""
     steps = []
     changed = world.World.changed
@@ -43,7 +43,7 @@ def _list_changing_steps(story):
     trial.stage.kill_at = 10**9
     with mock.patch.object(world.World, "changed", note):
         trial.up()
-    assert trial.volumes.imports == 1
+    assert trial.volumes.imports == imports
     return steps
 
 
@@ -53,7 +53,7 @@ def test_a_copy_that_is_killed_after_any_change_is_continued_or_reverted(source)
     start = _prepare_copy(source)
     rows = start.volumes.read("shop_db")
 
-    for step in _list_changing_steps(start):
+    for step in list_changing_steps(start):
         story = copy.deepcopy(start)
         story.stage.kill_at = step + 1
         assert story.stage.up() != 0

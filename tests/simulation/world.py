@@ -348,6 +348,11 @@ class _Driver(driver.Driver):
     async def stop_machines(self, ids: Iterable[str]) -> None:
         self._world.sleep(machine_id.rpartition("/")[2] for machine_id in ids)
 
+    async def start_machines(self, ids: Iterable[str]) -> None:
+        for name in [machine_id.rpartition("/")[2] for machine_id in ids]:
+            self._world.asleep.discard(name)
+            self._world.after(_BOOT_SECONDS, "return_machine", name)
+
     async def reconcile(self) -> None:
         self._world.reconcile()
 

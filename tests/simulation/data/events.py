@@ -7,7 +7,7 @@ from typing import Any
 
 from azure_swarm.sandbox.types import disks
 from tests.simulation import events
-from tests.simulation.data import program
+from tests.simulation.data import program, site
 from tests.simulation.data.environment import Environment
 
 _Happening = Callable[[Environment, random.Random], None]
@@ -205,6 +205,38 @@ def _fail_copy(environment: Environment, _pick: random.Random) -> None:
     environment.world.volumes.failing_copies += 1
 
 
+def _release(environment: Environment, pick: random.Random) -> None:
+    """Change the site's code. Sometimes, ask to keep the old files instead."""
+    current = environment.plan.site
+    changed = dataclasses.replace(current, version=current.version + 1)
+    if not current.volumes and pick.random() < 0.15:
+        changed = dataclasses.replace(changed, volumes=((site.CODE, "site-code"),))
+    _edit(environment, site=changed)
+
+
+def _toggle_writes(environment: Environment, pick: random.Random) -> None:
+    """Let the tasks start or stop writing to a path."""
+    environment.world.volumes.unwritten ^= {pick.choice(program.TARGETS)}
+    environment.world.volumes.write_rows()
+
+
+def _recover(environment: Environment, pick: random.Random) -> None:
+    """Run `recover`, mostly after the storage host has begun to hang."""
+    if pick.random() < 0.6:
+        environment.world.after(0, "hang_storage", disks.Fault.NONE)
+        environment.world.pass_time(_NOTICE_SECONDS)
+    environment.recover(pick.choice(["", *environment.deployed.hosts]))
+    environment.replace_hung()
+
+
+def _restore(environment: Environment, pick: random.Random) -> None:
+    """Restore a source of the database, which may be missing from the disk or the backup."""
+    if pick.random() < 0.5:
+        environment.back_up()
+    sources = sorted(environment.deployed.db.sources.values())
+    environment.restore(pick.choice(sources or ["shop_data"]))
+
+
 EDITS: Mapping[str, _Happening] = {
     "mount": _of_service(_mount),
     "mount source": _of_service(_change_source),
@@ -234,5 +266,11 @@ MISHAPS: Mapping[str, _Happening] = {
     "attachment fails": lambda environment, _: environment.world.fail_attachment(),
     "task fails": lambda environment, _: environment.world.fail_task(),
 }
+OPERATIONS: Mapping[str, _Happening] = {
+    "release": _release,
+    "writes": _toggle_writes,
+    "recover": _recover,
+    "restore": _restore,
+}
 ORDINARY: Mapping[str, _Happening] = {"up": events.KINDS["up"], "answer": _answer}
-KINDS: Mapping[str, _Happening] = {**EDITS, **MISHAPS, **ORDINARY}
+KINDS: Mapping[str, _Happening] = {**EDITS, **MISHAPS, **OPERATIONS, **ORDINARY}

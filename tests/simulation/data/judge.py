@@ -4,7 +4,7 @@ import collections
 from collections.abc import Iterator
 
 from tests.doubles import memory_swarm
-from tests.simulation.data import rows
+from tests.simulation.data import rows, site
 from tests.simulation.data.environment import Environment
 from tests.simulation.environment import fork
 
@@ -91,6 +91,10 @@ def _compare(environment: Environment) -> Iterator[str]:
         yield f"other tasks run than the file asks for: {running}, not {wanted}"
     yield from _check_laws(environment)
     yield from environment.world.volumes.check_readers()
+    if released := environment.deployed.site:
+        if not environment.world.volumes.list_running(site.NAME):
+            environment.world.pass_time(_SETTLED)
+        yield from environment.world.volumes.visitor.check(released)
 
 
 def _count_tasks(environment: Environment) -> dict[str, int]:
@@ -98,7 +102,8 @@ def _count_tasks(environment: Environment) -> dict[str, int]:
     running = collections.Counter[str]()
     for task in swarm.objects.tasks.values():
         is_running = task["Status"]["State"] == task["DesiredState"] == "running"
-        if is_running and swarm.machine_of(task["NodeID"]):
+        is_site = task["Name"].startswith(site.NAME)
+        if is_running and not is_site and swarm.machine_of(task["NodeID"]):
             container = task["Spec"]["ContainerSpec"]
             sources = _read_sources(swarm.machine_of(task["NodeID"]), task["Name"])
             variable = container["Env"][0].removeprefix("VARIABLE=")

@@ -11,6 +11,7 @@ from azure_swarm import transformations
 from azure_swarm.components import cluster, options
 from azure_swarm.components.host import plan_options
 from azure_swarm.components.registry import existing_registry
+from tests.simulation.data.site import Site
 
 APPLICATION = "shop"
 VOLUMES = ("data", "logs", "new", "newer")
@@ -118,12 +119,19 @@ class Plan:
     """`allowDataLoss`."""
     reads_images: bool = True
     """Whether the program can read the VOLUME paths of images."""
+    site: Site | None = None
+    """A third service, whose image is built."""
+    previews: bool = False
+    """Whether `up` runs a preview first, as it does when it asks for confirmation."""
+    starts_empty: bool = False
+    """Whether the tasks do not write to their mounts until an event says so."""
 
     def __str__(self) -> str:
         return (
             f"{self.managers} managers, {self.workers} workers, storage on "
             f"{self.storage_host}, {self.db}, {self.web}, bound {self.bound}, "
-            f"reads_images={self.reads_images}"
+            f"reads_images={self.reads_images}, site={self.site}, "
+            f"previews={self.previews}, starts_empty={self.starts_empty}"
         )
 
     @property
@@ -174,7 +182,10 @@ def declare(plan: Plan, folder: pathlib.Path) -> None:
         "registry", {"server": "registry.invalid", "account": "user:password"}
     )
     path = folder / "compose.yaml"
-    path.write_text(json.dumps(_make_compose_file(plan)))
+    compose_file = _make_compose_file(plan)
+    if plan.site:
+        plan.site.add_to(compose_file, folder)
+    path.write_text(json.dumps(compose_file))
     made = cluster.Cluster(
         "",
         {

@@ -36,7 +36,7 @@ from typing import Any
 from azure_swarm.engine_api import Service
 from tests.doubles import memory_swarm, memory_volumes
 from tests.doubles.memory_volumes import Container, Mount
-from tests.simulation.data import program
+from tests.simulation.data import program, site
 
 
 @dataclasses.dataclass(frozen=True)
@@ -76,6 +76,7 @@ class Ledger(memory_volumes.Volumes):
         self.failing_tasks = 0
         """How many of the next tasks fail at their start."""
         self._seen: set[str] = set()
+        self.visitor = site.Visitor(self)
 
     def begin(self, plan: program.Plan) -> None:
         """Note that an `up` begins, and let every task write."""
@@ -89,6 +90,10 @@ class Ledger(memory_volumes.Volumes):
         self._running = {_read_service(item.name) for _, item in self.list_running()}
         self._forget(self._is_given_up)
         self.write_rows()
+        self.visitor.upload()
+        allowed = [name for tried in self.plans[1:] for name in tried.allowed]
+        if any(name.startswith(site.NAME) for name in allowed):
+            self.visitor.uploads.clear()
         for host, container in self.list_running():
             self._remember(host, container)
 
@@ -129,6 +134,10 @@ class Ledger(memory_volumes.Volumes):
         for _, container in self.list_running():
             if any(mount.is_on_disk for mount in container.mounts):
                 self._forget_task(container)
+
+    def forget_restored(self, volume: str) -> None:
+        """Note that a backup replaces the files of a volume."""
+        self._forget(lambda row: row.volume == volume)
 
     def forget_host(self, host: str) -> None:
         """Note that a host is lost, with its own disk."""
@@ -233,6 +242,7 @@ class Ledger(memory_volumes.Volumes):
         name = task["Name"]
         container = machine.files.containers.get(name) or Container(name, [], task)
         self._seen.add(name)
+        site.copy_code(container)
         self.problems += self._check_reader(machine.name, container, last)
         self.problems += self._check_paths(container)
         self.problems += self._check_writers()

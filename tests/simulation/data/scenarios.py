@@ -7,11 +7,11 @@ import random
 
 from tests.doubles import virtual_time
 from tests.simulation import scenarios
-from tests.simulation.data import environment, events, judge, program
+from tests.simulation.data import environment, events, judge, program, site
 from tests.simulation.data.program import Plan, Service
 from tests.simulation.environment import fork
 
-KINDS = [*events.EDITS, *events.MISHAPS]
+KINDS = [*events.EDITS, *events.MISHAPS, *events.OPERATIONS]
 """What happens to an environment beside ordinary work."""
 OUTCOMES = collections.Counter[str]()
 """How often the played scenarios have run `up`, and with which results."""
@@ -43,8 +43,18 @@ def generate(seed: int) -> scenarios.Scenario:
     """Return the scenario of a seed."""
     pick = random.Random(seed)
     start = dataclasses.replace(pick.choice(_FILES), **pick.choice(_HOSTS))
+    start = dataclasses.replace(
+        start,
+        site=site.Site() if seed % 3 == 0 else None,
+        previews=pick.random() < 0.6,
+        starts_empty=pick.random() < 0.3,
+    )
     happened = list[str]()
     for _ in range(_ROUNDS):
+        happened += [
+            kind for kind in ("writes", "recover", "restore") if pick.random() < 0.2
+        ]
+        happened += ["release"] * (start.site is not None and pick.random() < 0.6)
         happened += pick.sample(list(events.EDITS), pick.randint(1, 4))
         happened += ["source replaced"] * (pick.random() < 0.25)
         happened += pick.sample(list(events.MISHAPS), pick.choice((0, 0, 1, 1, 2)))
@@ -81,4 +91,6 @@ def play(scenario: scenarios.Scenario) -> scenarios.Failure | None:
 @functools.cache
 def _deploy(plan: Plan) -> environment.Environment:
     virtual_time.set_time(0)
-    return environment.deploy(plan)
+    deployed = environment.deploy(plan)
+    deployed.back_up()
+    return deployed

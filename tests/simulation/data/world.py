@@ -4,11 +4,13 @@ import asyncio
 import contextlib
 import dataclasses
 import inspect
+import re
 from collections.abc import Callable, Iterator
 from typing import Any
 from unittest import mock
 
-from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.operate import clouds
+from azure_swarm.providers.swarm.transport import azure_login, resource_manager
 from azure_swarm.sandbox import endpoint, store, topology
 from azure_swarm.sandbox.types import disks
 from tests.simulation import world
@@ -20,6 +22,12 @@ _AZURE_SECONDS = 0.2
 class _Files(rows.Ledger):
     def has_device(self, host: str) -> bool:
         return host == self._machines.attached
+
+    def answer(self, host: str, command: str) -> str:
+        output = super().answer(host, command)
+        if swapped := re.search(r"' volumes swap (\S+)", command):
+            self.forget_restored(swapped[1])
+        return output
 
 
 class World(world.World):
@@ -176,8 +184,11 @@ def answer_provider(machines: World) -> Iterator[None]:
         result = function(*arguments)
         return await result if inspect.isawaitable(result) else result
 
+    manager = contextlib.nullcontext(resource_manager.ResourceManager())
     with (
+        mock.patch.object(clouds.Sandbox, "open_manager", return_value=manager),
         mock.patch.object(resource_manager.ResourceManager, "_ask", ask),
+        mock.patch.object(azure_login, "require_login"),
         mock.patch.object(asyncio, "to_thread", call),
     ):
         yield

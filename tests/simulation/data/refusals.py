@@ -1,0 +1,54 @@
+"""The invariant that a refused command changes nothing: swarm, VMs, data disk or state.
+
+Two kinds of `up` can be refused only after they have begun, as the manual says: an `up`
+without a preview, and an `up` during which a volume gets its first files on a host.
+"""
+
+import json
+from typing import Any
+
+from azure_swarm.releases import storage
+from tests.simulation import model
+from tests.simulation.data import world
+
+
+def observe(machines: world.World, pulumi: model.Model) -> dict[str, str]:
+    """Return everything that a command may change, by name."""
+    seen: dict[str, Any] = {
+        "stopped VMs": sorted(machines.asleep),
+        "the disk's mount": machines.volumes.mounted_on,
+        # Tasks append rows at any time, so a folder is identified by its object.
+        "the disk's folders": {
+            name: id(folder) for name, folder in machines.volumes.disk.items()
+        },
+    }
+    for record in machines.records.values():
+        seen[f"Azure's {record.name}"] = [record.inputs, record.facts.get("machine")]
+    for swarm in machines.swarms:
+        for node in swarm.nodes.values():
+            seen[f"node {node['Description']['Hostname']}"] = node["Spec"]
+        for spec in swarm.objects.list_specs():
+            seen[f"service {spec['Name']}"] = spec
+    for entry in pulumi.resources:
+        # The recorded program writes no release record, so `up` imports it from the swarm.
+        if entry["type"] != storage.TYPE:
+            seen[f"the state of {entry['urn'].rpartition('$')[2]}"] = entry
+    return {name: json.dumps(seen[name], sort_keys=True, default=str) for name in seen}
+
+
+def list_changes(before: dict[str, str], after: dict[str, str]) -> list[str]:
+    """List what differs between two observations."""
+    return sorted({name for name, _ in before.items() ^ after.items()})
+
+
+def list_filled(machines: world.World) -> set[tuple[str, str]]:
+    """List the volumes and folders with files, each with its host."""
+    return {
+        (name, machine.name)
+        for machine in machines.all.values()
+        for name in (*machine.files.volumes, *machine.files.folders)
+        if (
+            folder := machine.files.folders.get(name) or machine.files.find_folder(name)
+        )
+        and folder.rows
+    }

@@ -1,0 +1,32 @@
+"""Refused releases and failovers, under the invariants of tests/simulation/data."""
+
+import pytest
+
+from azure_swarm.sandbox.types import disks
+from tests.simulation.data import site
+from tests.simulation.data.program import Service
+from tests.simulation.test_data_stories import Story
+
+pytestmark = pytest.mark.long
+
+
+def test_a_release_serves_its_code_and_the_old_uploads_after_the_advice():
+    story = Story(site=site.Site())
+    story.edit(site=site.Site(version=2))
+
+    story.stage.up()
+    story.stage.follow_advice()
+    story.up()
+
+    assert len(story.volumes.visitor.uploads) == 2
+
+
+def test_a_failover_that_would_leave_a_bind_mount_changes_nothing():
+    story = Story(Service("db", ("data:/data", "/srv/files:/logs")), managers=3)
+    story.world.hang_storage(disks.Fault.NONE)
+    story.world.pass_time(20)
+
+    assert story.stage.recover("manager-1") == 1
+
+    assert story.stage.problems == []
+    assert story.stage.outcomes["refused recover without a change"] == 1
