@@ -27,7 +27,7 @@ class TaskHistory:
 
     def has_only_rejections_since(self, image: str) -> bool:
         """True if every task after the last task of an image was rejected, or still waits."""
-        states = set()
+        states: set[str] = set()
         for task in sorted(self._tasks.values(), key=_get_creation, reverse=True):
             if Service(Task(task).spec).image == image:
                 return states == {"rejected"} and not self._has_gap
