@@ -154,9 +154,11 @@ class Guard:
     def _list_other_releases(self, name: str) -> list[int]:
         """List the releases in which a service's image had another source than it has now."""
         stored = self._update.record
+        running = next(iter(stored.list_working(name)), None)
+        if running is None:
+            return []
         return [
             release.number
-            for running in stored.list_working(name)
             for release in stored.releases
             if not release.services.get(name, running).has_source(running.source)
         ]
