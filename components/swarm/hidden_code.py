@@ -166,13 +166,13 @@ class Guard:
 
 def _mark_filled(record: Mapping[str, FirstFiles]) -> dict[str, FirstFiles]:
     """Mark the volumes that a service has mounted, and forget the others."""
-    specs = [
-        state.get("spec", {}) for state in last_update.list_states(sdk.Service.token)
-    ]
+    mounted = set()
+    for state in last_update.list_states(sdk.Service.token) if record else ():
+        mounted.update(homes.list_volumes(state.get("spec", {})))
     return {
         volume: {**first, "filled": True}
         for volume, first in record.items()
-        if first["filled"] or any(volume in homes.list_volumes(spec) for spec in specs)
+        if first["filled"] or volume in mounted
     }
 
 
