@@ -36,9 +36,10 @@ async def is_empty(
     if data.startswith("/"):
         return False
     if place == data_loss.DISK:
-        place = next(iter(facts.disk_hosts), "")
+        place = min(facts.answering.intersection(facts.disk_hosts), default="")
         data = f"{disk.FOLDER}/{data}"
-    return place in facts.answering and await HostDisk(client, place).is_empty(data)
+    # The managers list a host that has just left the swarm as down, but it still responds.
+    return bool(place) and await HostDisk(client, place).is_empty(data)
 
 
 def _list_disposable(client: SwarmClient, facts: copies.Facts) -> set[str]:
