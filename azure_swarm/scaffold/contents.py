@@ -112,11 +112,11 @@ class Survey:
         answer = choices.select_folders(self._ask, question, code, suggestion)
         folders = suggestion if answer is None else answer
         self.contents |= dict.fromkeys(folders, Content.DATA)
-        if answer is None and suggestion:
-            names = local_folders.join_names(suggestion, code)
+        if answer is None and (suggestion or code in self.questions):
+            names = local_folders.join_names(suggestion, code) or "none"
             text = f"{question} Suggested: {names}."
             self.questions[code] = f"{self.questions.get(code, '')} {text}".strip()
-        elif answer is None and code not in self.questions:
+        elif answer is None:
             self.warnings.append(
                 f"Each release deletes the files that services write {place}. If a folder there "
                 "holds uploads or other data, mount a named volume at it in the override file."

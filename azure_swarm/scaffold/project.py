@@ -5,6 +5,7 @@ import dataclasses
 import json
 import os
 import pathlib
+import re
 import shlex
 import tempfile
 from collections.abc import Iterator, Sequence
@@ -388,7 +389,10 @@ class _Writer:
 
     def _shorten_paths(self, text: str) -> str:
         """Name the compose files in a message as seen from the working folder."""
-        names = {str(self._scratch / override.FILE): self._show(self._override)}
+        temporary = str(self._scratch / override.FILE)
+        # The written file has other line numbers than the draft.
+        text = re.sub(rf"({re.escape(temporary)}):\d+", r"\1", text)
+        names = {temporary: self._show(self._override)}
         for file in self._files:
             relative = os.path.relpath(file, self._target)
             names[str(file)] = names[relative] = self._show(file)

@@ -45,10 +45,12 @@ def _list_shared(
                 yield name, posixpath.normpath(volume["target"]), volume["source"]
 
     for inner in local_mounts.list_mounts(merged):
-        is_written = inner.is_writable or local_folders.is_empty(inner.path)
-        if is_written and inner.is_empty_in_clone and not inner.is_database_storage:
+        is_data = inner.is_writable or local_folders.is_empty(inner.path)
+        if is_data and inner.is_empty_in_clone and not inner.is_database_storage:
             for outer in local_mounts.list_mounts(original):
-                if outer.path in inner.path.parents and outer.service != inner.service:
+                has_writer = inner.is_writable or outer.is_writable
+                is_shared = has_writer and outer.service != inner.service
+                if is_shared and outer.path in inner.path.parents:
                     yield outer.service, outer.locate(inner.path), inner.title
 
 

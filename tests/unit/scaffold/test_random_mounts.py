@@ -52,6 +52,11 @@ class Team:
                 target = Path(dice.choice(["/app", "/app", "/srv"]), source)
                 exists = (repo.folder / source).exists()
                 mode = dice.choice(["rw", "rw", "ro"]) if exists else "rw"
+                # The loader refuses two read-only mounts that supply the same file.
+                for _, other, other_mode in self.mounts[name]:
+                    is_nested = target.parent == other or other.parent == target
+                    if is_nested and other_mode == "ro":
+                        mode = "rw"
                 volumes.append(f"./{source}:{target}:{mode}")
                 self.mounts[name].append((Path(source), target, mode))
             image = {"build": "."} if is_built else {"image": "x"}
