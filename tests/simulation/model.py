@@ -531,6 +531,8 @@ class _Preview(_Run):
     ) -> None:
         if item.token.startswith("swarm:"):
             await super()._apply(item, entry, wanted)
+        elif entry is None:
+            self._known[item.outputs["id"]] = kit.UNKNOWN
 
     async def _create(
         self,

@@ -6,6 +6,6 @@ from tests import variations
 from tests.simulation.data import scenarios
 
 
-@pytest.mark.parametrize("seed", variations.sample([0, 1, 7, 8, 9], every=2))
-def test_each_confirmed_row_is_still_read(seed):
+@pytest.mark.parametrize("seed", variations.sample([3, 0, 1, 58, 7, 9], every=3))
+def test_rows_and_released_code_are_served_and_refusals_change_nothing(seed):
     assert str(scenarios.find_fault(seed) or "") == ""

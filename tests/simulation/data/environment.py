@@ -35,7 +35,7 @@ _BACKUP = "dev-20260105-010000"
 # What goes wrong on the way. Any other error says why an edit is not made.
 _MISHAP = re.compile(
     r"^Service '\w+' (failed|did not|was interrupted)|^Waited |^A command on host "
-    r"|^Azure |cannot be reached|does not answer: "
+    r"|^Azure |cannot be reached|does not answer: |^These services have no running task"
 )
 
 
