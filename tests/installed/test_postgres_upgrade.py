@@ -86,6 +86,16 @@ def _write(user, compose):
     )
 
 
+def _follow_while_stopped(user, section):
+    """Run a section's commands, of which `up` must report the stopped application's URL."""
+    for command in manual.list_commands(section):
+        if command == "azure-swarm up":
+            done = user.start(*command.split())
+            assert "The update was applied, but a URL" in done.stdout + done.stderr
+        else:
+            user.run("bash", "-c", command)
+
+
 def _apply(compose, section):
     """Return a compose file with the diff of a section of the manual."""
     diff = manual.read_code(section, "diff")
@@ -121,9 +131,9 @@ def test_the_steps_move_rows_and_roles_to_the_new_version(user):
     stopped = _apply(_COMPOSE, _DUMP)
 
     _write(user, stopped)
-    guide.follow(user, _DUMP)
+    _follow_while_stopped(user, _DUMP)
     _write(user, _apply(stopped, _START))
-    guide.follow(user, _START)
+    _follow_while_stopped(user, _START)
     guide.follow(user, "docs/postgresql.md#3-import-the-dump")
     _write(user, _apply(_COMPOSE, _START))
     *_, version = guide.follow(user, "docs/postgresql.md#4-start-the-application")
@@ -147,6 +157,7 @@ def test_the_old_image_or_the_old_files_alone_are_refused(user, command):
 
 
 def test_the_old_version_returns_with_its_rows(user):
+    assert query(user, "SHOW server_version").startswith("18.")
     _write(user, _COMPOSE)
 
     guide.follow(user, "docs/postgresql.md#return-to-the-old-version")
