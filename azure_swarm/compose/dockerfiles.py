@@ -43,6 +43,8 @@ class Stage:
     """The arguments of the Dockerfile's `HEALTHCHECK`. That of the base image is unknown."""
     launchers: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The arguments of the last `ENTRYPOINT` and of the last `CMD`, by keyword."""
+    commands: tuple[str, ...] = ()
+    """The shell commands of the `RUN` instructions."""
     user: str = ""
     """The last `USER`, or empty if the base image decides."""
     workdir: str = "."
@@ -56,12 +58,7 @@ class Stage:
     def command(self) -> str:
         """The entrypoint and the command as one line, without those of the base image."""
         texts = [self.launchers.get(keyword, "") for keyword in ("ENTRYPOINT", "CMD")]
-        return " ".join(split_command(" ".join(texts)))
-
-
-def split_command(text: str) -> list[str]:
-    """Return the words of a command, which may be written as a JSON list."""
-    return re.findall(r'[^\s\[\]",]+', text)
+        return " ".join(re.findall(r'[^\s\[\]",]+', " ".join(texts)))
 
 
 def find_build(project: model.Project, name: str) -> conversion.Build | None:
@@ -170,6 +167,10 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
             stage.health_check = "" if arguments.upper() == "NONE" else arguments
         elif keyword in ("ENTRYPOINT", "CMD"):
             stage.launchers = {**stage.launchers, keyword: arguments}
+        elif keyword == "RUN":
+            stage.commands += tuple(
+                re.split("[;&|]+", _expand(arguments, stage.variables))
+            )
         elif keyword == "USER":
             stage.user = _expand(arguments, stage.variables)
         elif keyword == "WORKDIR":
@@ -218,11 +219,22 @@ def _list_artifacts(
     """Pair the target of a `COPY --from` with each path of the context in the other stage."""
     origin = re.search(r"--from=(\S+)", arguments)
     if other := origin and stages.get(origin[1].lower()):
-        *_, destination = _split_paths(_FLAGS.sub("", arguments), stage)
+        *paths, destination = _split_paths(_FLAGS.sub("", arguments), stage)
+        if all(_is_empty_folder(other, "/" / _normalize(path)) for path in paths):
+            return
         target = _normalize(posixpath.join(stage.workdir, destination))
         sources = {copy.source for copy in (*other.copies, *other.artifacts)}
         # A stage without copies can read the whole context with `RUN --mount`.
         yield from (Copy(source, target) for source in sources or [_normalize(".")])
+
+
+def _is_empty_folder(stage: Stage, path: pathlib.PurePosixPath) -> bool:
+    """True if a stage only creates a folder and sets its permissions."""
+    programs = {
+        command.split()[0] for command in stage.commands if str(path) in command
+    }
+    is_target = any(copy.target.is_relative_to(path) for copy in stage.copies)
+    return programs - {"chown", "chmod", "touch"} == {"mkdir"} and not is_target
 
 
 def follow(

@@ -30,12 +30,11 @@ def hash_context(
     `skipped` lists paths in the context to leave out, as if they did not exist. `only` lists
     the files and folders to include.
     """
-    prefixes = tuple("" if path == "." else f"{path}/" for path in only)
     ignored = _read_ignored(context, dockerfile)
     digest = hashlib.sha256("\0".join(extra).encode())
     try:
         for name, entry in _list_entries(context, ignored, skipped):
-            if not f"{name}/".startswith(prefixes):
+            if not is_within(name, only):
                 continue
             digest.update(f"\0{name}\0".encode())
             if entry.is_symlink():
@@ -54,6 +53,26 @@ def hash_context(
         )
         raise inputs.ComponentError(sentence) from error
     return digest.hexdigest()[:_HASH_DIGITS]
+
+
+def list_files(
+    context: pathlib.Path,
+    dockerfile: pathlib.Path,
+    skipped: Collection[str],
+    only: Collection[str],
+) -> list[str]:
+    """List the regular files that `hash_context` reads with the same arguments."""
+    entries = _list_entries(context, _read_ignored(context, dockerfile), skipped)
+    return [
+        name for name, entry in entries if is_within(name, only) and entry.is_file()
+    ]
+
+
+def is_within(name: str, paths: Collection[str]) -> bool:
+    """True if a path in a build context is one of `paths`, or is inside one of them."""
+    if "." in paths or name in paths:
+        return True
+    return "/" in name and is_within(os.path.dirname(name), paths)
 
 
 def list_untracked(context: pathlib.Path, dockerfile: pathlib.Path) -> list[str]:

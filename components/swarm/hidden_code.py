@@ -56,6 +56,8 @@ class Guard:
         ]
         if any(refusals):
             raise inputs.ComponentError("\n".join(filter(None, refusals)))
+        for key in model.services:
+            self._warn_of_unmounted(key)
 
     def delay(self, value: pulumi.Output[Any]) -> pulumi.Output[Any]:
         """Delay a value until the images of `imagesFrom`, which arrive later, are checked."""
@@ -87,9 +89,11 @@ class Guard:
             "the files of its first image."
         )
         if not files.is_code:
-            if (is_hidden and files.sources) or (is_new and files.has_workdir):
+            if (is_hidden and files.names) or (is_new and files.may_be_generated):
                 self._warn(
-                    f"{fact} Newer files of the image have no effect there.", path
+                    f"{fact} Newer files of the image have no effect there. If it stores "
+                    f"data, mount a named volume at {path}: 'up' copies the files there. If "
+                    f"it has only build output, such as assets, {homes.advise_ephemeral(path)}."
                 )
             return ""
 
@@ -105,7 +109,7 @@ class Guard:
                 " The service may already run outdated code, because release "
                 f"{others[0]} had another image."
             )
-        self._warn(f"{fact} A release cannot replace the code there.", path)
+        self._warn(f"{fact} A release cannot replace the code there. {_advise(path)}")
         return ""
 
     def _recall(self, key: str, volume: str) -> FirstFiles:
@@ -120,8 +124,23 @@ class Guard:
         resource = f"{self._stack.pulumi_resource_name}_{key}"
         return Service(last_update.find(sdk.Service.token, resource).get("spec", {}))
 
-    def _warn(self, text: str, path: str) -> None:
-        pulumi.warn(f"{text} {_advise(path)}", self._stack)
+    def _warn_of_unmounted(self, key: str) -> None:
+        """Warn if a new `ephemeral` label takes a volume away from a service."""
+        spec = self._model.services[key]
+        for path, mount in mounts.index(self._get_deployed(key).source).items():
+            volume = mounts.make_volume_name(spec["Name"], mount["Target"])
+            is_removed = mount.get("Source") == volume and not mounts.has_source(
+                spec, path
+            )
+            if is_removed and homes.is_ephemeral(spec, path):
+                self._warn(
+                    f"Service '{spec['Name']}' no longer has the files of volume '{volume}' "
+                    f"at {path}, except in folders that have their own volume. The files are "
+                    "not deleted; docs/data.md#code-in-a-volume says how to get them back."
+                )
+
+    def _warn(self, text: str) -> None:
+        pulumi.warn(text, self._stack)
 
     def _is_from_checkout(self, wanted: service_images.Wanted) -> bool:
         """True if an image is built from this checkout, or promoted from the same commit."""
@@ -189,6 +208,7 @@ def _advise(path: str) -> str:
     return (
         f"To use each release's files, {homes.advise_ephemeral(path)}. In the same update, "
         f"mount a new named volume at each folder inside {path} where this service has "
-        "stored data, such as uploads: 'up' copies the files there. To keep the old "
+        "stored data, such as uploads: 'up' copies the files there. The service loses "
+        f"all other data in {path}, such as an SQLite file. To keep the old "
         f"files instead, mount a named volume at {path}."
     )

@@ -81,7 +81,8 @@ def test_changed_code_is_refused_until_the_advice_is_followed(fast_lab):
         "of its first image. It would hide the code of this release. To use each release's "
         "files, add 'azure-swarm.ephemeral: /app' to the service's deploy.labels. In the "
         "same update, mount a new named volume at each folder inside /app where this "
-        "service has stored data, such as uploads: 'up' copies the files there. To keep "
+        "service has stored data, such as uploads: 'up' copies the files there. The "
+        "service loses all other data in /app, such as an SQLite file. To keep "
         "the old files instead, mount a named volume at /app."
     ) in _refuse(fast_lab, ada.clone("bob").run)
     _follow_advice(fast_lab, ada)
@@ -95,8 +96,9 @@ def test_plain_pulumi_is_refused_before_it_builds_or_adds_a_host(lab):
     ada.set("dev", workers="1")
     _change(ada, "v2")
 
-    _refuse(lab, ada.pulumi, "up -s dev --yes --skip-preview")
+    output = _refuse(lab, ada.pulumi, "up -s dev --yes --skip-preview")
 
+    assert "never awaited" not in output
     assert "v2" not in ada.builds
     assert set(lab.machines["dev"].all) == hosts
 
@@ -129,9 +131,28 @@ def test_data_folders_allow_releases_and_changed_seed_files_only_warn(fast_lab):
     )
 
 
+def test_the_label_alone_is_reported_and_can_be_undone(fast_lab):
+    ada = _deploy(fast_lab)
+    volumes = fast_lab.machines["dev"].volumes
+    uploads = volumes.put_on_disk("notes_web.app", "media")
+    _change(ada, "v2")
+    _mount(ada, deploy=_EPHEMERAL)
+
+    assert "no longer has the files of volume 'notes_web.app'" in ada.must(UP).text
+
+    _mount(ada, "/app")
+    ada.must(f"{UP} --keep-images")
+    _mount(ada, "media:/app/media", deploy=_EPHEMERAL)
+    ada.must(UP)
+    assert volumes.read("notes_web", "/app/media")[:1] == uploads
+
+
 def test_an_inherited_volume_refuses_only_changes_inside_it(fast_lab):
     config = {"Volumes": {"/var/www/html": {}}, "WorkingDir": "/var/www/html"}
-    ada = _create(fast_lab, "FROM wordpress\nCOPY php.ini /\nCOPY version themes/\n")
+    ada = _create(
+        fast_lab, "FROM wordpress\nCOPY php.ini /\nCOPY version a.php themes/\n"
+    )
+    ada.write("web/a.php", "")
     ada.write("web/php.ini", "first")
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(image_configs, "_ask_local_engine", lambda _image: config)
@@ -173,7 +194,7 @@ def test_a_promotion_that_changes_other_files_is_deployed(fast_lab):
         "FROM scratch\nWORKDIR /app\nCOPY main .\nCOPY version /\nVOLUME /app\n"
     )
     ada = _create(fast_lab, dockerfile, ("test", "prod"))
-    ada.write("web/main", "unchanged")
+    ada.write("web/main", "#!/bin/sh")
 
     for version in ("v1", "v2"):
         _change(ada, version)

@@ -18,7 +18,12 @@ CODE = {
     "whole context": ("FROM python\nCOPY . /app\nCOPY start /", "/app"),
     "parent folder": ("FROM python\nCOPY . /srv/app", "/srv"),
     "working directory": ("FROM node\nWORKDIR /data\nCOPY src/*.py ./", "/data"),
-    "command": (f"{_APP}CMD /usr/bin/python src/main.py", "/app/src"),
+    "subfolder": (_APP, "/app/src"),
+    "beside a wrapper": (
+        "FROM nginx\nCOPY start /\nCOPY src /site\nENTRYPOINT /start",
+        "/site",
+    ),
+    "beside a binary": (f"{_SERVER}COPY --from=build /src/dist /site", "/site"),
     "theme": (
         "FROM wordpress\nCOPY start /\nCOPY src /var/www/html/a",
         "/var/www/html",
@@ -40,6 +45,12 @@ SEEDS = {
     "beside a binary": (f"{_SERVER}COPY seed /data", "/data"),
     "directory of a binary": (f"{_SERVER}WORKDIR /data\nCOPY seed .", "/data"),
     "through a stage": (f"{_APP}FROM python\nCOPY --from=0 /app /app", "/app/seed"),
+    "argument": (f"{_APP}CMD python main.py --db seed/app.db", "/app/seed"),
+    "alone through a stage": (
+        f"{_APP}FROM node\nCOPY --from=0 /app/seed /data",
+        "/data",
+    ),
+    "configuration": ("FROM vaultwarden/server\nCOPY seed/first.txt /data/", "/data"),
     "database": ("FROM redis\nWORKDIR /data\nCOPY seed .", "/data"),
 }
 
@@ -89,18 +100,47 @@ def test_seed_files_are_not_code(read, tmp_path, case):
 def test_a_folder_that_the_context_does_not_have_hides_nothing(read, path):
     files = read(_APP, path)
 
-    assert (files.is_code, files.sources) == (False, set())
+    assert (files.is_code, files.names) == (False, [])
 
 
-def test_an_empty_folder_from_the_build_stage_is_not_code(read):
-    assert not read(f"{_SERVER}COPY --from=build /data /data", "/data").is_code
+@pytest.mark.parametrize(
+    ("command", "is_code"),
+    [("mkdir /data && chown 1 /data", False), ("mkdir /data; cc -o /data/a", True)],
+)
+def test_a_folder_from_the_build_stage_is_code_unless_it_is_empty(
+    read, command, is_code
+):
+    dockerfile = _SERVER.replace("RUN make", f"RUN make && {command}")
+    files = read(f"{dockerfile}COPY --from=build /data /data\nWORKDIR /data", "/data")
+
+    assert files.is_code == is_code
 
 
-def test_the_command_of_the_compose_file_counts(read):
-    service = "{build: ., command: python src/main.py}"
+@pytest.mark.parametrize("header", ["#!/bin/sh", "\x7fELF"])
+def test_a_program_without_a_suffix_is_code(read, tmp_path, header):
+    (tmp_path / "start").write_text(header)
 
-    assert read(_APP, "/app/src", service=service).is_code
+    assert read("FROM alpine\nCOPY start /opt/", "/opt").is_code
+
+
+def test_seed_files_beside_a_placeholder_page_may_change(read, tmp_path):
+    (tmp_path / "seed/index.html").touch()
+
+    assert not _notices_edit(read(_APP, "/app/seed"), tmp_path / _SEED)
+
+
+def test_an_untracked_cache_of_this_machine_is_not_code(read, tmp_path):
+    subprocess.run(["git", "init", "--quiet"], cwd=tmp_path, check=True)
+    subprocess.run(["git", "add", "start"], cwd=tmp_path, check=True)
+
     assert not read(_APP, "/app/src").is_code
+
+
+@pytest.mark.parametrize(
+    ("path", "expected"), [("/app/static", True), ("/data", False)]
+)
+def test_a_command_may_generate_assets_inside_the_copied_code(read, path, expected):
+    assert read(f"{_APP}RUN collectstatic", path).may_be_generated == expected
 
 
 def test_files_in_a_deeper_mount_do_not_count(read, tmp_path):
@@ -117,14 +157,14 @@ def test_deployment_files_are_not_code(read, tmp_path, name):
 def test_untracked_files_count_only_if_a_copy_names_them(
     read, tmp_path, source, counts
 ):
-    files = read(f"FROM nginx\nCOPY {source} /site", "/site")
     subprocess.run(["git", "init", "--quiet"], cwd=tmp_path, check=True)
     subprocess.run(["git", "add", "start"], cwd=tmp_path, check=True)
+    files = read(f"FROM nginx\nCOPY {source} /site", "/site")
 
     assert _notices_edit(files, tmp_path / _SOURCE) == counts
 
 
-@pytest.mark.parametrize(("case", "counts"), [("compiled", True), ("command", False)])
+@pytest.mark.parametrize(("case", "counts"), [("compiled", True), ("subfolder", False)])
 def test_build_arguments_count_only_for_compiled_files(read, case, counts):
     other = read(*CODE[case], service="build: {context: ., args: [MODE=fast]}")
 
