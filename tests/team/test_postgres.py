@@ -71,6 +71,17 @@ def test_a_moved_tag_is_refused_only_when_it_is_pulled(fast_lab, settings):
         story.up(db=_make_database("latest", f"new:{PGDATA}"))
 
 
+def test_an_upgrade_does_not_move_the_volume_away_from_pgdata(fast_lab):
+    own = {"environment": {"PGDATA": "/pg"}}
+    story = Story(fast_lab, db=_make_database(17, "data:/pg", **own))
+    story.ada.set("dev", allowDataLoss=["notes_data"])
+
+    refusal = story.refuse(db=_make_database(18, f"new:{HOME}", **own))
+    story.up(db=_make_database(18, "new:/pg", **own))
+
+    assert "outside every volume, because PGDATA is /pg" in refusal
+
+
 def test_a_build_is_checked_by_its_base_image_and_by_its_result(fast_lab):
     story = Story(fast_lab, db=_make_database(16))
 

@@ -64,6 +64,7 @@ async def check(
     server = postgres.find_server(spec, config or {})
     if server is None:
         return
+    _refuse_unmounted(name, server.directory, live, spec)
 
     with contextlib.suppress(HostUnreachable):
         versions = await _read_versions(client, facts, hosts, spec, staged)
@@ -78,6 +79,24 @@ async def check(
             raise kit.ResourceError(
                 f"Service '{name}' would run PostgreSQL {server.major}, which {conflict}."
             )
+
+
+def _refuse_unmounted(
+    name: str, directory: str, live: ApiObject, spec: ApiObject
+) -> None:
+    """Refuse to move a volume away from the data directory that `PGDATA` names."""
+    is_lost = (
+        mounts.locate(live, directory).data and not mounts.locate(spec, directory).mount
+    )
+    if (
+        is_lost
+        and postgres.list_overrides(spec)
+        and not homes.is_ephemeral(spec, directory)
+    ):
+        raise kit.ResourceError(
+            f"Service '{name}' would store its database outside every volume, because "
+            f"PGDATA is {directory}. Mount the volume there, or remove PGDATA."
+        )
 
 
 def _is_unchanged(live: ApiObject, spec: ApiObject) -> bool:
