@@ -146,7 +146,8 @@ def test_advice_names_the_inputs_of_a_program_in_yaml(program):
     database = '  db: {image: "redis:7", ports: ["6379:6379"]}'
     (program.folder / "compose.yaml").write_text(_COMPOSE + database)
     program.write_environment()
-    before = program.stack._run("preview").stdout
+    # Pulumi's progress lines would repeat each message.
+    before = program.stack._run("preview").stdout.partition("Diagnostics:")[2]
     advice = re.findall(r"(?:DANGER|For safer).* input (\w+) to (.*) in your", before)
 
     program.write_environment(**{key: json.loads(value) for key, value in advice})
