@@ -7,9 +7,8 @@ from tests.simulation.data import site
 from tests.simulation.data.program import Service
 from tests.simulation.test_data_stories import Story
 
-pytestmark = pytest.mark.long
 
-
+@pytest.mark.long
 def test_a_release_serves_its_code_and_the_old_uploads_after_the_advice():
     story = Story(site=site.Site())
     story.edit(site=site.Site(version=2))
@@ -21,6 +20,7 @@ def test_a_release_serves_its_code_and_the_old_uploads_after_the_advice():
     assert len(story.volumes.visitor.uploads) == 2
 
 
+@pytest.mark.long
 def test_a_failover_that_would_leave_a_bind_mount_changes_nothing():
     story = Story(Service("db", ("data:/data", "/srv/files:/logs")), managers=3)
     story.world.hang_storage(disks.Fault.NONE)
@@ -30,3 +30,15 @@ def test_a_failover_that_would_leave_a_bind_mount_changes_nothing():
 
     assert story.stage.problems == []
     assert story.stage.outcomes["refused recover without a change"] == 1
+
+
+def test_a_paused_service_does_not_follow_the_disk_away_from_its_bind_mount():
+    story = Story(Service("db", ("data:/data", "/srv/files:/logs")))
+    story.world.after(0, "detach_by_hand")
+    story.world.pass_time(20)
+    story.world.fail_attachment()
+    assert "AcquireDiskLeaseFailed" in story.fail()
+
+    assert story.stage.recover("worker-0") == 1
+    assert "has folder '/srv/files'" in story.fail(storage_host="worker-0")
+    story.up(storage_host="manager-0")

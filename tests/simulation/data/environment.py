@@ -176,13 +176,13 @@ class Environment(environment.Environment):
         if was_interrupted:
             # The command first records what the interrupted run has done.
             changes = [item for item in changes if not item.startswith("the state")]
-        new_files = refusals.list_filled(self.world) - filled
+        new_files = refusals.list_filled(self.world).items() - filled.items()
         said = "\n".join(errors)
         if not changes:
             self.outcomes[f"refused {name} without a change"] += 1
         elif name == "up" and not self.plan.previews:
             self.outcomes["late refusals without a preview"] += 1
-        elif any(volume in said and host in said for volume, host in new_files):
+        elif any(description in said for _, description in new_files):
             self.outcomes["late refusals of new files"] += 1
         else:
             self.problems.append(f"a refused `{name}` has changed {', '.join(changes)}")

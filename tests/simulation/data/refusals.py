@@ -1,7 +1,7 @@
 """The invariant that a refused command changes nothing: swarm, VMs, data disk or state.
 
 Two kinds of `up` can be refused only after they have begun, as the manual says: an `up`
-without a preview, and an `up` during which a volume gets its first files on a host.
+without a preview, and an `up` during which a task puts new data on a host.
 """
 
 import json
@@ -9,7 +9,7 @@ from typing import Any
 
 from azure_swarm.releases import storage
 from tests.simulation import model
-from tests.simulation.data import world
+from tests.simulation.data import rows, world
 
 
 def observe(machines: world.World, pulumi: model.Model) -> dict[str, str]:
@@ -41,14 +41,16 @@ def list_changes(before: dict[str, str], after: dict[str, str]) -> list[str]:
     return sorted({name for name, _ in before.items() ^ after.items()})
 
 
-def list_filled(machines: world.World) -> set[tuple[str, str]]:
-    """List the volumes and folders with files, each with its host."""
-    return {
-        (name, machine.name)
-        for machine in machines.all.values()
-        for name in (*machine.files.volumes, *machine.files.folders)
-        if (
-            folder := machine.files.folders.get(name) or machine.files.find_folder(name)
-        )
-        and folder.rows
-    }
+def list_filled(machines: world.World) -> dict[tuple[str, str], str]:
+    """Return how a refusal names each bind mount and each volume with files, by host and source."""
+    filled = {}
+    for host, machine in machines.all.items():
+        files = machine.files
+        for name in (*files.folders, *files.volumes):
+            if name in files.folders or machines.volumes.read_host(host, name):
+                filled[host, name] = f"'{name}' on node '{host}'"
+        for container in files.containers.values():
+            for mount in container.mounts:
+                if mount.is_anonymous and mount.folder.rows:
+                    filled[host, mount.source] = rows.get_name(container, mount)
+    return filled

@@ -395,10 +395,12 @@ def judge_disk(
     services: Mapping[str, Sequence[str]],
     host: str,
     released: Collection[str] = (),
+    former_host: str = "",
 ) -> Iterator[Loss]:
     """Yield the data losses from storing these volumes on the data disk and moving it to `host`.
 
     `released` lists the volumes and bind mounts whose files are copied to a new volume.
+    `former_host` is the disk's host in the Pulumi state.
     """
     for volume in sorted(disk.collect_volumes(services)):
         sources = list_sources(facts, volume)
@@ -420,7 +422,11 @@ def judge_disk(
         # A plain named volume moves with the disk, unless the program has removed it from
         # the service.
         movable = [*services.get(spec["Name"], ()), *disk.list_volumes(spec), *released]
-        left = [used for used in facts.list_used(service) if used != host]
+        used = facts.list_used(service)
+        if not used and former_host and disk.follows(spec) and disk.is_paused(spec):
+            # Swarm has forgotten where a service ran that an interrupted move has paused.
+            used = [former_host]
+        left = [place for place in used if place != host]
         for data in homes.list_data(spec, homes.Kind.HOST):
             if left and data not in movable:
                 yield _describe_move(spec["Name"], data, left[0], [host])

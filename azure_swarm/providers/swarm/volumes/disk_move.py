@@ -279,8 +279,11 @@ class DiskMove:
         """Refuse a disk move that would lose data, and list the file copies for changed mounts."""
         transfers = await mount_changes.plan(self._client, facts, data_loss.ignore)
         released = mount_changes.list_released(transfers, self._client.planned_mounts)
-        losses = list(data_loss.judge_disk(facts, self._services, self._host, released))
-        data_loss.refuse(losses, self._client.options.allow_data_loss, warn)
+        former_host = self._state.get("host", "")
+        losses = data_loss.judge_disk(
+            facts, self._services, self._host, released, former_host
+        )
+        data_loss.refuse(list(losses), self._client.options.allow_data_loss, warn)
         return transfers
 
     def _refuse_foreign(self, facts: copies.Facts) -> None:
