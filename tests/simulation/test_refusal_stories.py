@@ -20,7 +20,6 @@ def test_a_release_serves_its_code_and_the_old_uploads_after_the_advice():
     assert len(story.volumes.visitor.uploads) == 2
 
 
-@pytest.mark.long
 def test_a_failover_that_would_leave_a_bind_mount_changes_nothing():
     story = Story(Service("db", ("data:/data", "/srv/files:/logs")), managers=3)
     story.world.hang_storage(disks.Fault.NONE)
