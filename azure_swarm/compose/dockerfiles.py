@@ -105,6 +105,8 @@ def is_copied(project: model.Project, context: pathlib.Path, path: str) -> bool:
     for build in builds:
         if build.context == context:
             patterns.update(list_sources(build))
+            # A `COPY --from` may name a file that an earlier stage copied with its folder.
+            patterns.update(str(copy.source) for copy in read_stage(build).copies)
     return any(fnmatch.fnmatch(path, pattern) for pattern in patterns - {"*"})
 
 

@@ -60,6 +60,28 @@ def is_ignored(folder: pathlib.Path, compose_file: pathlib.Path) -> bool:
     return kept is not None and all(map(_is_negligible, kept))
 
 
+def list_cloned_files(folder: pathlib.Path) -> list[pathlib.Path]:
+    """List a folder's files that git does not ignore, or all files outside a repository."""
+    files = _ask_git(folder)
+    return (
+        list(filter(os.path.isfile, find_entries(folder))) if files is None else files
+    )
+
+
+def list_ignored_folders(root: pathlib.Path) -> list[pathlib.Path]:
+    """List the folders inside `root` that have files on this machine, but not in a clone."""
+    entries = _list_files(root, "--ignored", "--directory") or []
+    # Git also lists a folder that only leads to an ignored folder.
+    leaves = set(entries) - {entry.parent for entry in entries}
+    folders = {entry if os.path.isdir(entry) else entry.parent for entry in leaves}
+    return [
+        folder
+        for folder in sorted(folders - {root})
+        if not is_leftover(folder.name) and not is_empty(folder)
+        if all(map(_is_negligible, list_cloned_files(folder)))
+    ]
+
+
 def _is_negligible(file: pathlib.Path) -> bool:
     is_blank = os.path.isfile(file) and not file.stat().st_size
     return is_blank or is_placeholder(file) or is_leftover(file.name)
@@ -67,18 +89,23 @@ def _is_negligible(file: pathlib.Path) -> bool:
 
 def _ask_git(path: pathlib.Path) -> list[pathlib.Path] | None:
     """List the files at a path that git does not ignore; None without git or repository."""
+    return _list_files(path.parent, "--cached", "--", path.name)
+
+
+def _list_files(folder: pathlib.Path, *arguments: str) -> list[pathlib.Path] | None:
+    """Return the paths that `git ls-files --others` prints, or None if it fails."""
     # Imported here because most files do not need it, and imports take most of the time.
     import subprocess
 
     # A repository could name a program as its monitor.
     git = ["git", "--literal-pathspecs", "-c", "core.fsmonitor=false"]
-    listing = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    command = [*git, *listing, "--", path.name]
+    listing = ["ls-files", "-z", "--others", "--exclude-standard"]
+    command = [*git, *listing, *arguments]
     try:
-        done = subprocess.run(command, cwd=path.parent, capture_output=True, check=True)
+        done = subprocess.run(command, cwd=folder, capture_output=True, check=True)
     except (OSError, subprocess.CalledProcessError):
         return None
-    return [path.parent / name for name in os.fsdecode(done.stdout).split("\0") if name]
+    return [folder / name for name in os.fsdecode(done.stdout).split("\0") if name]
 
 
 def join_names(files: list[pathlib.Path], folder: pathlib.Path) -> str:
