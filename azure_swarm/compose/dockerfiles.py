@@ -19,6 +19,7 @@ _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?-([^}$]*))?\})")
 _FLAGS = re.compile(r"^(--\S+\s+)+")
 # The keyword, the flags, and the paths, which may continue on further lines.
 _COPY = re.compile(r"(?im)^(COPY|ADD)[ \t]+((?:--\S+[ \t]+)*)((?:.*\\\n)*.+)")
+_FOLDER_COMMAND = re.compile(r"\s*(mkdir|install .*-d|chown|chmod|touch) ")
 _HEREDOC = re.compile(r"""\s<<-?["']?([A-Za-z_]\w*)""")
 
 
@@ -27,6 +28,18 @@ class Copy(NamedTuple):
 
     source: pathlib.PurePosixPath
     target: pathlib.PurePosixPath
+
+
+class Artifact(NamedTuple):
+    """A path that a `COPY --from` takes from another stage."""
+
+    target: pathlib.PurePosixPath
+    originals: set[pathlib.PurePosixPath]
+    """Where its files are in the build context, unless that stage has built them."""
+    inputs: set[pathlib.PurePosixPath]
+    """The paths of the build context that the stage may have compiled."""
+    is_bare_folder: bool
+    """Whether the stage's commands name it only to create it and to set its permissions."""
 
 
 @dataclasses.dataclass
@@ -51,8 +64,7 @@ class Stage:
     """The working directory. It is relative while it depends on the base image."""
     copies: tuple[Copy, ...] = ()
     """The paths of the build context that reach this stage, also through other stages."""
-    artifacts: tuple[Copy, ...] = ()
-    """The target of each `COPY --from`, with each path that the other stage may have compiled."""
+    artifacts: tuple[Artifact, ...] = ()
 
     @property
     def command(self) -> str:
@@ -170,9 +182,8 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
         elif keyword in ("ENTRYPOINT", "CMD"):
             stage.launchers = {**stage.launchers, keyword: arguments}
         elif keyword == "RUN":
-            stage.commands += tuple(
-                re.split("[;&|]+", _expand(arguments, stage.variables))
-            )
+            script = _expand(_FLAGS.sub("", arguments), stage.variables)
+            stage.commands += tuple(re.split("[;&|]+", script))
         elif keyword == "USER":
             stage.user = _expand(arguments, stage.variables)
         elif keyword == "WORKDIR":
@@ -217,26 +228,33 @@ def _list_copies(
 
 def _list_artifacts(
     arguments: str, stage: Stage, stages: Mapping[str, Stage]
-) -> Iterator[Copy]:
-    """Pair the target of a `COPY --from` with each path of the context in the other stage."""
+) -> Iterator[Artifact]:
+    """List the paths that a `COPY` takes from another stage."""
     origin = re.search(r"--from=(\S+)", arguments)
-    if other := origin and stages.get(origin[1].lower()):
-        *paths, destination = _split_paths(_FLAGS.sub("", arguments), stage)
-        if all(_is_empty_folder(other, "/" / _normalize(path)) for path in paths):
-            return
-        target = _normalize(posixpath.join(stage.workdir, destination))
-        sources = {copy.source for copy in (*other.copies, *other.artifacts)}
-        # A stage without copies can read the whole context with `RUN --mount`.
-        yield from (Copy(source, target) for source in sources or [_normalize(".")])
+    other = stages.get(origin[1].lower()) if origin else None
+    if other is None:
+        return
+    *sources, destination = _split_paths(_FLAGS.sub("", arguments), stage)
+    target = _normalize(posixpath.join(stage.workdir, destination))
+    inputs = {copy.source for copy in other.copies}
+    inputs.update(*(artifact.inputs for artifact in other.artifacts))
+    for source in map(_normalize, sources):
+        yield Artifact(
+            target,
+            {copy.source for copy in follow(other.copies, "/" / source, target)},
+            # A stage without copies can read the whole context with `RUN --mount`.
+            inputs or {_normalize(".")},
+            _is_bare_folder(other, source.name),
+        )
 
 
-def _is_empty_folder(stage: Stage, path: pathlib.PurePosixPath) -> bool:
-    """True if a stage only creates a folder and sets its permissions."""
-    programs = {
-        command.split()[0] for command in stage.commands if str(path) in command
-    }
-    is_target = any(copy.target.is_relative_to(path) for copy in stage.copies)
-    return programs - {"chown", "chmod", "touch"} == {"mkdir"} and not is_target
+def _is_bare_folder(stage: Stage, name: str) -> bool:
+    word = re.compile(rf"\b{re.escape(name)}\b")
+    matches = [
+        _FOLDER_COMMAND.match(one) for one in filter(word.search, stage.commands)
+    ]
+    programs = {match[1].split()[0] for match in matches if match}
+    return all(matches) and bool(programs & {"mkdir", "install"})
 
 
 def follow(

@@ -91,7 +91,7 @@ class Guard:
         if not files.is_code:
             if (is_hidden and files.names) or (is_new and files.may_be_generated):
                 self._warn(
-                    f"{fact} Newer files of the image have no effect there. If it stores "
+                    f"{fact} Newer files of the image have no effect there. If it has only "
                     f"data, mount a named volume at {path}: 'up' copies the files there. If "
                     f"it has only build output, such as assets, {homes.advise_ephemeral(path)}."
                 )
@@ -206,9 +206,9 @@ async def _require_digest(
 
 def _advise(path: str) -> str:
     return (
+        f"If {path} has only data, or to keep the old code, mount a named volume there. "
         f"To use each release's files, {homes.advise_ephemeral(path)}. In the same update, "
         f"mount a new named volume at each folder inside {path} where this service has "
-        "stored data, such as uploads: 'up' copies the files there. The service loses "
-        f"all other data in {path}, such as an SQLite file. To keep the old "
-        f"files instead, mount a named volume at {path}."
+        "stored data, such as uploads: 'up' copies the files there. The service loses all "
+        f"other data in {path}, such as an SQLite file."
     )

@@ -1,6 +1,7 @@
 """Finds the files that a Dockerfile puts at a volume's path, and whether they are code."""
 
 import contextlib
+import functools
 import glob
 import pathlib
 import re
@@ -15,7 +16,7 @@ from azure_swarm.engine_api import Service
 _Path = pathlib.PurePosixPath
 _CODE_SUFFIX = re.compile(
     r"\.(py|rb|php|pl|lua|r|sh|exs?|go|rs|[cm]?[jt]sx?|vue|wasm|[jw]ar|class|dll"
-    r"|html?|s?css|erb|ejs|twig|jsp)",
+    r"|html?|s?css|erb|ejs|hbs|twig|jsp)",
     re.IGNORECASE,
 )
 _EXECUTABLE_HEADERS = (b"#!", b"\x7fELF")
@@ -36,49 +37,62 @@ class VolumeFiles:
         root = _Path(model.image_volumes.workdirs.get(self._stage.base, "/"))
         workdir = Service(model.services[service]).container.get("Dir")
         self._has_workdir = self._contains(root / (workdir or self._stage.workdir))
-        self._copies = _make_absolute(self._stage.copies, root)
-        artifacts = _make_absolute(self._stage.artifacts, root)
-        self._compiled = [one for one in artifacts if self._contains(one.target)]
+        self._copies = tuple(
+            dockerfiles.Copy(source, root / target)
+            for source, target in self._stage.copies
+        )
+        self._artifacts = [
+            one for one in self._stage.artifacts if self._contains(root / one.target)
+        ]
 
-        self._sources = self._find_sources(self._path)
+        copies = dockerfiles.follow(self._copies, self._path, self._path)
+        self._sources = self._expand(
+            one.source for one in copies if self._contains(one.target)
+        )
         self._skipped = self._list_skipped(model)
         self.names = build_context.list_files(
             self._context, self._dockerfile, self._skipped, self._sources
         )
         """The files of the build context that are copied to this path."""
-        self._code = {name for name in self.names if _is_code(self._context / name)}
+        self._outputs = list(filter(self._is_output, self._artifacts))
 
-    @property
+    @functools.cached_property
     def is_code(self) -> bool:
         """True if the path has the whole build context, a code file or another stage's output."""
-        has_output = any(map(self._is_output, {one.target for one in self._compiled}))
-        return "." in self._sources or bool(self._code) or has_output
+        if "." in self._sources or self._outputs:
+            return True
+        files = [self._context / name for name in self.names]
+        if not any(self._contains(one.target) for one in self._copies):
+            # In a subfolder of the application, such a page only prevents a directory listing.
+            files = [
+                file for file in files if file.name not in ("index.html", "index.php")
+            ]
+        return any(map(_is_code, files))
 
     @property
     def may_be_generated(self) -> bool:
         """True if a command may put code here, such as compiled assets, which no hash covers."""
-        runs_commands = bool(self._stage.commands or self._stage.artifacts)
+        if self._has_workdir or self._artifacts:
+            return True
         is_in_copy = any(self._path.is_relative_to(one.target) for one in self._copies)
-        return self._has_workdir or (runs_commands and is_in_copy)
+        return is_in_copy and bool(self._stage.commands or self._stage.artifacts)
 
     def hash(self) -> str:
-        """Hash the source of the code at this path, or the seed files if there is no code."""
-        paths = self._sources
-        arguments = []
-        if self._compiled and self.is_code:
-            paths = paths | self._expand(self._compiled)
-            arguments = [repr(sorted(self._build.args.items()))]
-        elif self._code and not self._has_workdir and "." not in paths:
-            # A data folder may have an index.html beside its seed files.
-            paths = self._code
+        """Hash the files that are copied to this path, and the inputs of those that are built."""
+        paths = self._sources.union(
+            *(self._expand(one.inputs) for one in self._outputs)
+        )
+        arguments = [repr(sorted(self._build.args.items()))] if self._outputs else []
         return build_context.hash_context(
             self._context, arguments, self._dockerfile, self._skipped, only=paths
         )
 
-    def _is_output(self, target: _Path) -> bool:
-        """True if no file of the build context explains what a `COPY --from` brings."""
-        sources = self._find_sources(target)
-        return not any(build_context.is_within(name, sources) for name in self.names)
+    def _is_output(self, artifact: dockerfiles.Artifact) -> bool:
+        """False for files of the build context, and for an empty folder beside other artifacts."""
+        if artifact.is_bare_folder and len(self._stage.artifacts) > 1:
+            return False
+        originals = self._expand(artifact.originals)
+        return not any(build_context.is_within(name, originals) for name in self.names)
 
     def _list_skipped(self, model: compose.StackSpec) -> set[str]:
         """List the deployment's own files, the files in deeper mounts, and untracked files.
@@ -87,30 +101,29 @@ class VolumeFiles:
         """
         settings = [*model.files, self._dockerfile]
         skipped = build_sources.list_settings(self._context, settings)
-        named = self._expand(self._copies)
+        patterns = {one.source for one in self._copies}
+        for artifact in self._stage.artifacts:
+            patterns = (patterns - artifact.originals) | artifact.inputs
+        named = self._expand(patterns)
         for name in build_context.list_untracked(self._context, self._dockerfile):
             if not any(_Path(source).is_relative_to(name) for source in named):
                 skipped.add(name)
         for path in self._inner:
-            skipped |= self._expand(dockerfiles.follow(self._copies, path, path))
+            copies = dockerfiles.follow(self._copies, path, path)
+            skipped |= self._expand(one.source for one in copies)
         return skipped
-
-    def _find_sources(self, path: _Path) -> set[str]:
-        """Return the paths in the build context that are copied to a path in the volume."""
-        copies = dockerfiles.follow(self._copies, path, path)
-        return self._expand(one for one in copies if self._contains(one.target))
 
     def _contains(self, path: _Path) -> bool:
         is_covered = any(map(path.is_relative_to, self._inner))
         return path.is_relative_to(self._path) and not is_covered
 
-    def _expand(self, copies: Iterable[dockerfiles.Copy]) -> set[str]:
-        """Return the paths in the build context that match the sources of these copies."""
+    def _expand(self, patterns: Iterable[_Path]) -> set[str]:
+        """Return the paths in the build context that match these patterns."""
         context = self._context
         return {
             name
-            for source, _ in copies
-            for name in glob.glob(str(source), root_dir=context, include_hidden=True)
+            for pattern in patterns
+            for name in glob.glob(str(pattern), root_dir=context, include_hidden=True)
         }
 
 
@@ -122,9 +135,3 @@ def _is_code(file: pathlib.Path) -> bool:
     with contextlib.suppress(OSError), file.open("rb") as stream:
         return stream.read(4).startswith(_EXECUTABLE_HEADERS)
     return False
-
-
-def _make_absolute(
-    copies: Iterable[dockerfiles.Copy], root: _Path
-) -> tuple[dockerfiles.Copy, ...]:
-    return tuple(dockerfiles.Copy(source, root / target) for source, target in copies)

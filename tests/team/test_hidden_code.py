@@ -78,12 +78,12 @@ def test_changed_code_is_refused_until_the_advice_is_followed(fast_lab):
     _refuse(fast_lab, ada.run)
     assert (
         "Service 'notes_web' has the volume 'notes_web.app' at /app, which keeps the files "
-        "of its first image. It would hide the code of this release. To use each release's "
+        "of its first image. It would hide the code of this release. If /app has only data, "
+        "or to keep the old code, mount a named volume there. To use each release's "
         "files, add 'azure-swarm.ephemeral: /app' to the service's deploy.labels. In the "
         "same update, mount a new named volume at each folder inside /app where this "
         "service has stored data, such as uploads: 'up' copies the files there. The "
-        "service loses all other data in /app, such as an SQLite file. To keep "
-        "the old files instead, mount a named volume at /app."
+        "service loses all other data in /app, such as an SQLite file."
     ) in _refuse(fast_lab, ada.clone("bob").run)
     _follow_advice(fast_lab, ada)
 

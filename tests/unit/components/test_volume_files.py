@@ -32,6 +32,14 @@ CODE = {
     "nowhere else": ("FROM nginx\nCOPY start /etc/nginx/\nCOPY src /site", "/site"),
     "through a stage": (f"{_BUILD}COPY --from=build /src /app", "/app"),
     "compiled": (f"{_BUILD}COPY --from=build /out/server /app/", "/app"),
+    "beside configuration": (
+        f"{_BUILD}COPY --from=0 /src/main /app/\nCOPY seed /app",
+        "/app",
+    ),
+    "created before the build": (
+        f"{_APP}RUN mkdir dist; make\nFROM nginx\nCOPY --from=0 /app/dist /site",
+        "/site",
+    ),
     "numbered stage": (f"{_BUILD}COPY --from=0 /src/dist /site", "/site"),
     "mounted context": (
         "FROM golang\nRUN --mount=target=. make\nFROM scratch\nCOPY --from=0 /a /app/",
@@ -105,7 +113,12 @@ def test_a_folder_that_the_context_does_not_have_hides_nothing(read, path):
 
 @pytest.mark.parametrize(
     ("command", "is_code"),
-    [("mkdir /data && chown 1 /data", False), ("mkdir /data; cc -o /data/a", True)],
+    [
+        ("mkdir /data && chown 1 /data", False),
+        ("install -d -o 1 /data", False),
+        ("chmod +x /data", True),
+        ("mkdir /data; cc -o /data/a", True),
+    ],
 )
 def test_a_folder_from_the_build_stage_is_code_unless_it_is_empty(
     read, command, is_code
@@ -123,10 +136,26 @@ def test_a_program_without_a_suffix_is_code(read, tmp_path, header):
     assert read("FROM alpine\nCOPY start /opt/", "/opt").is_code
 
 
-def test_seed_files_beside_a_placeholder_page_may_change(read, tmp_path):
+def test_an_index_page_is_code_only_if_its_folder_is_copied_by_name(read, tmp_path):
     (tmp_path / "seed/index.html").touch()
 
-    assert not _notices_edit(read(_APP, "/app/seed"), tmp_path / _SEED)
+    assert not read(_APP, "/app/seed").is_code
+    assert read("FROM nginx\nCOPY seed /site", "/site").is_code
+
+
+def test_a_folder_with_a_script_is_compared_by_its_own_files(read, tmp_path):
+    (tmp_path / "seed/load.js").touch()
+    files = read(*SEEDS["alone through a stage"])
+
+    assert _notices_edit(files, tmp_path / _SEED)
+    assert not _notices_edit(files, tmp_path / _SOURCE)
+
+
+def test_a_local_build_does_not_stand_for_the_output_of_a_stage(read, tmp_path):
+    subprocess.run(["git", "init", "--quiet"], cwd=tmp_path, check=True)
+    subprocess.run(["git", "add", "src"], cwd=tmp_path, check=True)
+
+    assert _notices_edit(read(*SEEDS["alone through a stage"]), tmp_path / _SOURCE)
 
 
 def test_an_untracked_cache_of_this_machine_is_not_code(read, tmp_path):
