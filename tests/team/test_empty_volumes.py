@@ -1,10 +1,12 @@
 """A volume that a host reports as empty pins its service, but does not block a change."""
 
+import functools
 import re
 
 import pytest
 
 from azure_swarm.engine_api import constraints
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.team import outages
 from tests.team.data_story import LARGER, ON_WORKER, UP, Story, service
 
@@ -69,6 +71,35 @@ def test_files_that_are_saved_at_shutdown_keep_their_host_and_service(fast_lab):
     assert _list_hosts(story) not in ([], before)
 
 
+def test_an_empty_volume_keeps_the_host_that_a_job_is_pinned_to(fast_lab):
+    story = _start(fast_lab)
+    cache = service("shared:/data", deploy=ON_WORKER)
+    job = cache | {"deploy": ON_WORKER | {"mode": "replicated-job"}}
+    story.up(cache=cache)
+    story.up(migrate=job | {"entrypoint": ["exit 0"]})
+    story.ada.set("dev", workerSize=LARGER)
+    assert "has volume 'notes_shared'" in story.refuse()
+
+    story.ada.set("dev", workerSize=None)
+    story.up(cache=service())
+    story.ada.set("dev", workerSize=LARGER)
+    assert "'notes_migrate' has volume 'notes_shared'" in story.refuse()
+
+
+def test_recover_fails_while_a_pin_fits_no_host(fast_lab):
+    story = _start(fast_lab)
+    client = SwarmClient(fast_lab.machines["dev"], list(fast_lab.machines["dev"].all))
+    pin = functools.partial(constraints.pin, host="gone")
+    services = fast_lab.wait_for(client.request("GET", "/services"))
+    ids = {item["Spec"]["Name"]: item["ID"] for item in services}
+    fast_lab.wait_for(client.change(f"/services/{ids['notes_cache']}", pin))
+
+    result = story.ada.run("recover --yes")
+
+    assert result.code != 0
+    assert "no running task after 180 s: notes_cache" in result.text
+
+
 def test_an_empty_volume_blocks_neither_scaling_nor_the_next_host(fast_lab):
     story = _start(fast_lab, {}, workers="1")
 
@@ -80,6 +111,7 @@ def test_an_empty_volume_blocks_neither_scaling_nor_the_next_host(fast_lab):
     assert _AT_RISK not in story.ada.run("doctor").text
 
 
+@pytest.mark.long
 def test_a_volume_with_files_blocks_scaling_until_it_is_ephemeral(fast_lab):
     story = _start(fast_lab, {}, workers="0")
     story.volumes.put_on_disk("notes_cache.data")

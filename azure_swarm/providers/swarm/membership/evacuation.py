@@ -34,7 +34,7 @@ from azure_swarm.engine_api import (
 )
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import moves, quorum, successors
-from azure_swarm.providers.swarm.services import convergence, restart_stopped
+from azure_swarm.providers.swarm.services import changes, convergence, restart_stopped
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import (
     GONE,
@@ -174,7 +174,7 @@ async def evacuate(
         for service in moving.values()
     ]
     attempts += [
-        _move_pinned(client, service, node_id, host_time, seconds)
+        _move_pinned(client, service, node_id, host_time, seconds, warn)
         for service in pinned.values()
     ]
     results = await asyncio.gather(*attempts, return_exceptions=True)
@@ -305,19 +305,48 @@ async def _move(
 async def _find_pinned_to_empty(
     client: SwarmClient, node_id: str
 ) -> dict[str, ApiObject]:
-    """Return the services, by name, that only their empty volumes keep on a paused node."""
+    """Return the services, by name, that only their empty volumes keep on a node."""
     facts = await copies.read_swarm(client)
     host = facts.name_node(node_id)
+    others = [node for node in facts.nodes if node["ID"] != node_id]
     return {
         Service(service).name: service
         for service in facts.services
         if not Service(service).is_job
         and not facts.is_finished(service)
         and rollout_status.list_eligible(
-            constraints.pin_copy(service["Spec"], ""), facts.nodes
+            constraints.pin_copy(service["Spec"], ""), others
         )
         and await service_data.may_leave(client, facts, service, host)
     }
+
+
+async def check_shutdown(
+    client: SwarmClient,
+    node_id: str,
+    *,
+    seconds: float,
+    progress: Callable[[str], None],
+) -> None:
+    """Raise `Refused` if a service saves files to its empty volume when it stops, as Redis does.
+
+    The service restarts in place before the node is paused. Swarm completes that restart by
+    itself, so an interrupted run cannot leave the service stopped.
+    """
+    facts = await copies.read_swarm(client)
+
+    def restart(spec: dict[str, Any]) -> None:
+        constraints.pin(spec, facts.name_node(node_id))
+        changes.force_update(spec)
+
+    async with client.data_lock:
+        for name, service in (await _find_pinned_to_empty(client, node_id)).items():
+            if node_id in rollout_status.list_eligible(service, facts.nodes):
+                progress(f"restarting {name} to check that its volumes stay empty")
+                await client.change(f"/services/{service['ID']}", restart)
+                timeout = seconds + rollout_status.get_step_seconds(service)
+                await _await_complete(client, service["ID"], timeout)
+                await refuse_lost_data(client, node_id, data_loss.ignore)
 
 
 async def _move_pinned(
@@ -326,49 +355,26 @@ async def _move_pinned(
     node_id: str,
     host_time: datetime.datetime,
     seconds: float,
+    warn: Callable[[str], None],
 ) -> tuple[Presence, moves.Move]:
-    """Move a service away from its empty volumes like `_move`, and pin it to its new host.
-
-    Raises `Refused` if the task saves files when it stops, as Redis does.
-    """
-    service_id = service["ID"]
-    path = f"/services/{service_id}"
-    unpinned = constraints.pin_copy(service["Spec"], "")
-
-    def stop(spec: dict[str, Any]) -> None:
-        constraints.pin(spec, facts.name_node(node_id))
-        constraints.exclude_node(spec, node_id)
-
-    # Services that share a volume move in turn, so that they follow each other.
+    """Move a service away from its empty volumes like `_move`, and pin it to its new host."""
+    path = f"/services/{service['ID']}"
+    # The new host may be leaving too, and must not move the service at the same time.
     async with client.data_lock:
-        facts = await copies.read_swarm(client)
-        tasks = await convergence.list_tasks(client, {"service": [service_id]})
-        presence = find_presence(service, tasks, node_id, host_time)
-        await client.change(path, stop)
-        if Service(service).update.get("Order") != "start-first":
-            await await_end(client, node_id, [service_id], unpinned["Name"], seconds)
-            await refuse_lost_data(client, node_id, data_loss.ignore)
-
-        host = _find_sharer_host(facts, unpinned)
-        await client.change(path, functools.partial(constraints.pin, host=host))
-        baseline = rollout_status.make_baseline(tasks)
-        move = await moves.wait_until_moved(
-            client, service_id, node_id, baseline, seconds=seconds
-        )
-        has_moved = move.outcome is moves.Outcome.MOVED
-        hosts = (await copies.read_swarm(client)).list_running(service)
-        # Without a pin, `take_back` can return a service that has failed to move.
-        host = hosts[0] if has_moved and hosts else ""
-        await client.change(path, functools.partial(constraints.pin, host=host))
+        before = await copies.read_swarm(client)
+        host = before.name_node(node_id)
+        await client.change(path, functools.partial(constraints.pin, host=""))
+        presence, move = await _move(client, service, node_id, host_time, seconds)
+        if move.outcome is moves.Outcome.MOVED:
+            await service_data.pin(
+                client, service["ID"], constraints.pin_copy(service["Spec"], "")
+            )
+            if not await service_data.may_leave(client, before, service, host):
+                warn(
+                    f"Service '{Service(service).name}' saved its first files while it moved. "
+                    f"They remain on '{host}', and its new task does not have them."
+                )
     return presence, move
-
-
-def _find_sharer_host(facts: copies.Facts, spec: ApiObject) -> str:
-    """Return an eligible host where another service uses this service's volumes, if any."""
-    volumes = homes.list_data(spec, homes.Kind.HOST)
-    used = {host for volume in volumes for host in facts.list_users(volume)}
-    eligible = map(facts.name_node, rollout_status.list_eligible(spec, facts.nodes))
-    return min(used.intersection(eligible), default="")
 
 
 async def take_back(client: SwarmClient, node_id: str, seconds: float) -> None:

@@ -28,7 +28,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     ignore_missing,
 )
-from azure_swarm.providers.swarm.volumes import node_data
+from azure_swarm.providers.swarm.volumes import data_loss, node_data
 
 LISTEN_ADDRESS = "0.0.0.0:2377"
 _GONE_SECONDS = 60
@@ -178,6 +178,10 @@ class Membership:
                 # The tasks.
                 case Verb.CHECK_DATA:
                     await evacuation.refuse_lost_data(client, argument, self._warn)
+                case Verb.CHECK_SHUTDOWN:
+                    await evacuation.check_shutdown(
+                        client, argument, seconds=seconds, progress=self._progress
+                    )
                 case Verb.EVACUATE:
                     await self._evacuate(argument, returns=False)
                 case Verb.EVACUATE_FOR_NOW:
@@ -393,6 +397,13 @@ class Membership:
                 progress=self._progress,
                 warn=self._warn,
             )
+            if not returns:
+                # A service that has just written its first file has stayed on the node.
+                await node_data.check_departure(self._client, self._host)
+                if self._wanted.availability == "drain":
+                    await evacuation.refuse_lost_data(
+                        self._client, node_id, data_loss.ignore
+                    )
 
     @contextlib.asynccontextmanager
     async def _cancel_drain_on_error(self, node_id: str) -> AsyncIterator[None]:

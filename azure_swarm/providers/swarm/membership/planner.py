@@ -29,6 +29,7 @@ class Verb(enum.Enum):
     DEMOTE = "demote"
     SET_AVAILABILITY = "set availability"
     CHECK_DATA = "check data"
+    CHECK_SHUTDOWN = "check shutdown"
     AWAIT_OTHERS = "await others"
     AWAIT_SERVING = "await serving"
     AWAIT_PROBES = "await probes"
@@ -318,6 +319,7 @@ def _with_quorum(action: Action) -> list[Action]:
 def _drain(node: Node) -> list[Action]:
     """Plan the actions that drain a node without dropping requests."""
     return [
+        Action(Verb.CHECK_SHUTDOWN, node.node_id),
         *_end_traffic(node),
         Action(Verb.EVACUATE, node.node_id),
         Action(Verb.SET_AVAILABILITY, "drain"),

@@ -267,7 +267,8 @@ async def is_back(client: SwarmClient, service: ApiObject) -> bool:
         return True
     # No node can run the service until this `up` deploys its new constraints, or its image
     # for another architecture.
-    if not any(rollout_status.suits(live, node) for node in nodes):
+    unpinned = constraints.pin_copy(live["Spec"], "")
+    if not any(rollout_status.suits(unpinned, node) for node in nodes):
         return True
     return any(Task(task).keeps_running for task in tasks)
 

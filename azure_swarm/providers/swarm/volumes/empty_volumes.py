@@ -6,7 +6,7 @@ which may write to it at any time.
 
 from collections.abc import Callable, Iterable
 
-from azure_swarm.engine_api import disk, homes, mounts
+from azure_swarm.engine_api import Service, constraints, disk, homes, mounts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import copies, data_loss
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
@@ -24,16 +24,22 @@ async def refuse_loss(
         _add_advice(facts, loss)
         for loss in dict.fromkeys(losses)
         if loss.data not in disposable
-        and not await is_empty(client, facts, loss.data, loss.place)
+        and not await may_abandon(client, facts, loss.data, loss.place)
     ]
     data_loss.refuse(remaining, client.options.allow_data_loss, warn)
 
 
-async def is_empty(
+async def may_abandon(
     client: SwarmClient, facts: copies.Facts, data: str, place: str
 ) -> bool:
-    """True if a volume has no files on a host, or on `data_loss.DISK`. False for a bind mount."""
-    if data.startswith("/"):
+    """True if a volume has no files on a host, or on `data_loss.DISK`, and its user can move.
+
+    Services that share a volume could end up on different hosts, and a job would run again if
+    its pin changed. A bind mount is never inspected.
+    """
+    users = [item for item in facts.services if data in homes.list_volumes(item)]
+    jobs = [item for item in users if Service(item).is_job or facts.is_finished(item)]
+    if data.startswith("/") or len(users) > 1 or any(map(constraints.find_pin, jobs)):
         return False
     if place == data_loss.DISK:
         place = min(facts.answering.intersection(facts.disk_hosts), default="")

@@ -266,7 +266,7 @@ async def may_leave(
     if host not in (constraints.find_pin(service), *facts.list_running(service)):
         return False
     results = [
-        await empty_volumes.is_empty(client, facts, data, host)
+        await empty_volumes.may_abandon(client, facts, data, host)
         for data in _list_guarded(client, service["Spec"])
     ]
     return bool(results) and all(results)

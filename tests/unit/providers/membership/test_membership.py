@@ -327,7 +327,8 @@ def test_traffic_stops_before_tasks_move_and_waits_for_the_load_balancer():
     provider.machines.times.clear()
     provider.delete(resource)
 
-    assert provider.progress[:6] == [
+    assert provider.progress[:7] == [
+        f"check shutdown {resource.id}",
         "waiting for the other nodes to serve traffic",
         "stop traffic",
         "set availability pause",

@@ -33,6 +33,12 @@ def _make(*mounts, replicas=1):
     return provider, node.id
 
 
+async def _pass_time(machines):
+    for _ in range(20):
+        machines.step()
+        await asyncio.sleep(1)
+
+
 def _restart(provider):
     """Restart worker-0 as `make reboot` does."""
     spec = planner.NodeSpec("worker-0", Role.WORKER, "active", {})
@@ -50,9 +56,7 @@ def _restart(provider):
             planner.plan_restart("worker-0", await member.take_snapshot())
         )
         provider.machines.kill("worker-0")
-        for _ in range(20):
-            provider.machines.step()
-            await asyncio.sleep(1)
+        await _pass_time(provider.machines)
         provider.machines.all["worker-0"].up = True
         await member.perform(planner.plan_return(spec, await member.take_snapshot()))
 
@@ -179,18 +183,84 @@ def _list_hosts(provider):
     return [host for host, _ in provider.machines.volumes.list_running()]
 
 
-def test_services_that_share_an_empty_volume_leave_a_drained_host_together():
+def test_the_only_user_of_an_empty_volume_leaves_a_drained_host():
     provider, _ = _make(_VOLUME)
-    provider.create("Service", {"name": "reader", "spec": provider.store.state["spec"]})
-    provider.machines.boot("worker-2")
-    provider.join("worker-2")
     _empty_volumes(provider)
 
     provider.update(provider.join("worker-0"), availability="drain")
 
     pins = list(map(constraints.find_pin, provider.swarm.objects.list_specs()))
-    assert pins in (["worker-1"] * 2, ["worker-2"] * 2)
-    assert _list_hosts(provider) == pins
+    assert _list_hosts(provider) == pins == ["worker-1"]
+
+
+def test_a_service_that_fails_elsewhere_returns_to_its_empty_volume():
+    provider, _ = _make(_VOLUME)
+    _empty_volumes(provider)
+    provider.swarm.objects.faults[provider.join("worker-1").id] = "broken"
+
+    with pytest.raises(kit.InitializationFailed, match="would stop healthy tasks"):
+        provider.update(provider.join("worker-0"), availability="drain")
+
+    assert _list_hosts(provider) == ["worker-0"]
+
+
+def test_files_that_only_the_last_shutdown_saves_are_kept_and_reported(monkeypatch):
+    provider, _ = _make(_VOLUME)
+    volumes = provider.machines.volumes
+    _empty_volumes(provider)
+
+    async def serve_last_request(_traffic):
+        volumes.unwritten.clear()
+
+    monkeypatch.setattr(membership.traffic.Traffic, "await_end", serve_last_request)
+    provider.update(provider.join("worker-0"), availability="drain")
+
+    assert volumes.read_host("worker-0", "shop_data")
+    assert "They remain on 'worker-0'" in provider.warnings[-1]
+
+
+def test_an_empty_volume_that_services_share_blocks_a_drain():
+    provider, _ = _make(_VOLUME)
+    provider.create("Service", {"name": "reader", "spec": provider.store.state["spec"]})
+    _empty_volumes(provider)
+
+    with pytest.raises(kit.ResourceError, match="has volume 'shop_data'"):
+        provider.update(provider.join("worker-0"), availability="drain")
+
+    assert _list_hosts(provider) == ["worker-0"] * 2
+
+
+def test_a_drain_is_canceled_if_the_first_file_appears_after_it_has_begun(monkeypatch):
+    provider, _ = _make(_VOLUME)
+    _empty_volumes(provider)
+
+    async def serve_last_request(_traffic):
+        provider.machines.volumes.unwritten.clear()
+        provider.machines.volumes.write_rows()
+
+    monkeypatch.setattr(membership.traffic.Traffic, "await_end", serve_last_request)
+    with pytest.raises(kit.ResourceError, match="has volume 'shop_data'"):
+        provider.update(provider.join("worker-0"), availability="drain")
+
+    assert _list_hosts(provider) == ["worker-0"]
+
+
+@pytest.mark.parametrize("changes", range(1, 4))
+def test_a_killed_drain_does_not_stop_a_service_that_saves_at_shutdown(changes):
+    provider, _ = _make(_VOLUME)
+    node = provider.join("worker-0")
+    machines = provider.machines
+    _empty_volumes(provider)
+    machines.volumes.unwritten.clear()
+    saved_row = machines.volumes.last_row + 1
+
+    machines.interrupt_at = len(machines.changes) + changes
+    with pytest.raises((kit.InitializationFailed, kit.ResourceError)):
+        provider.update(node, availability="drain")
+    virtual_time.run(_pass_time(machines))
+
+    assert _list_hosts(provider) == ["worker-0"]
+    assert saved_row in machines.volumes.read("store")
 
 
 def test_a_drain_is_canceled_if_a_task_saves_its_first_file_at_shutdown():

@@ -12,6 +12,7 @@ actions:
   - demote m1
   - release services m1
   - remove m1
+  - check shutdown m2
   - await others m2
   - stop traffic
   - set availability pause

@@ -8,6 +8,7 @@ given:
     - {id: m1, name: manager-1, role: manager}
     - {id: m2, name: manager-2, role: manager}
 actions:
+  - check shutdown m2
   - await others m2
   - set availability pause
   - evacuate m2

@@ -7,6 +7,7 @@ given:
     - {id: m1, name: manager-1-aaaaaa, role: manager}
     - {id: m2, name: manager-2-aaaaaa, role: manager}
 actions:
+  - check shutdown m2
   - await others m2
   - stop traffic
   - set availability pause

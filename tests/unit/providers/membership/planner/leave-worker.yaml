@@ -7,6 +7,7 @@ given:
     - {id: w0, name: worker-0-aaaaaa, role: worker}
 actions:
   - await probes
+  - check shutdown w0
   - await others w0
   - stop traffic
   - set availability pause
