@@ -176,12 +176,13 @@ def read_literal(
             for kept, pattern in _KEPT.items()
             if pattern.search(value)
         ]
-        # A password's hash also has dollar signs, but they do not name other entries.
-        names_entry = variables.keys() & re.findall(r"\$(\w+)", value)
+        # A password's hash also has dollar signs, but they do not name known variables.
+        names_entry = {*variables, *environment} & set(re.findall(r"\$(\w+)", value))
         if names_entry or re.search(r"\$\{\w.*\}", value):
             reasons.append(
                 "keeps its variables unexpanded, since docker stack deploy takes each line "
-                "literally. Write the full value, or remove 'version' from the compose file"
+                "literally. Write the full value, or remove 'version' from the compose file, "
+                "which changes how every line is read"
             )
         if character := characters.find_pasted(value):
             reasons = [characters.explain_pasted(character)]

@@ -94,7 +94,7 @@ def refuse(
     text = refusal.text
     missing = refusal.missing
     if unset == ["PWD"]:
-        text += " The variable PWD is not set, so write the path without it."
+        text += " The variable PWD is not set, so use a relative path."
     elif unset:
         names = ", ".join(unset)
         subject = f"variables {names} are" if unset[1:] else f"variable {names} is"

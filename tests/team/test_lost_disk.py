@@ -76,6 +76,7 @@ def test_a_deleted_disk_is_recreated_from_its_backup(fast_lab, monkeypatch, dele
 def test_an_empty_disk_needs_consent_for_each_volume(fast_lab):
     story = Story(fast_lab, db=service("data:/data", "logs:/logs"))
     delete_disk(story)
+    assert "volumes in allowDataLoss" in story.ada.run("recover --yes").last
     story.ada.must(_REFRESH)
     story.ada.set("dev", allowDataLoss=["notes_logs"])
 

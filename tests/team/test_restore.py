@@ -24,7 +24,8 @@ def back_up(story):
 
 def follow(story, text, start):
     command = re.search(rf"'azure-swarm ({start} .*?)'", text)[1]
-    story.ada.must(f"{command.replace('NEW_NAME', 'new')} --yes", cloud=None)
+    command = command.replace("NEW_NAME", "new").replace("OLD_NAME", "notes_db")
+    story.ada.must(f"{command} --yes", cloud=None)
 
 
 def test_restore_names_only_the_jobs_that_ran_after_the_backup(fast_lab, monkeypatch):
@@ -67,7 +68,7 @@ def test_the_old_name_of_a_volume_leads_to_from_volume(story):
     back_up(story)
     story.up(db=service("new:/data"))
 
-    follow(story, story.refuse("restore notes_db --from latest --yes"), "restore")
+    follow(story, story.refuse("restore db --from latest --yes"), "restore")
 
     assert story.read()[0] == -1
 

@@ -128,9 +128,12 @@ def _require_volume(stack: Stack, place: dict[str, Any], name: str, source: str)
         raise error
     options = {"FROM": source} if source else {}
     command = stack.hints.make(
-        "restore", VOLUME="NEW_NAME", FROM_VOLUME=name, **options
+        "restore", VOLUME="NEW_NAME", FROM_VOLUME="OLD_NAME", **options
     )
-    raise operate.ToolError(f"{error} If the volume was renamed, run '{command}'.")
+    raise operate.ToolError(
+        f"{error} If the volume was renamed, run '{command}'. "
+        "OLD_NAME must be the full name, as in APPLICATION_VOLUME."
+    )
 
 
 def _choose(

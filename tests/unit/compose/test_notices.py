@@ -209,6 +209,16 @@ def test_a_value_that_version_3_does_not_expand_is_a_warning(
     assert after.notices == []
 
 
+def test_an_unexpanded_variable_from_another_file_is_a_warning(tmp_path):
+    (tmp_path / "web.env").write_text("URL=a:$WORD@db")
+    file = tmp_path / "compose.yaml"
+    file.write_text("version: '3.8'\nservices: {web: {image: web, env_file: web.env}}")
+
+    (notice,) = compose.load([file], "st", environment={"WORD": "x"}).notices
+
+    assert "keeps its variables unexpanded" in notice.reason
+
+
 def test_a_password_hash_in_a_literal_file_has_no_notice(convert, tmp_path):
     (tmp_path / "web.env").write_text("HASH=$2y$10$abc\nURL=a:word@db")
 

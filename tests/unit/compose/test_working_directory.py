@@ -62,9 +62,7 @@ def test_elsewhere_it_stays_empty(convert):
 
 
 def test_another_path_is_refused_without_asking_for_a_value(convert):
-    with pytest.raises(
-        compose.KeyRefused, match="write the path without it"
-    ) as refused:
+    with pytest.raises(compose.KeyRefused, match="use a relative path") as refused:
         convert("env_file: [$PWD/.env]")
 
     assert refused.value.missing is None

@@ -217,7 +217,8 @@ async def require_data_disk(
             "The data disk has been deleted. To recreate it from a backup, check out the "
             f"deployed commit, run '{commands.make('refresh', FORCE=True)}', set the "
             f"{wording.spell('storageSource')} that '{commands.make('backups')}' prints, "
-            f"and run '{commands.make('up')}'."
+            f"and run '{commands.make('up')}'. Without a backup, list the disk's volumes in "
+            f"{wording.spell('allowDataLoss')} instead, to start with an empty disk."
         )
 
 
