@@ -60,6 +60,8 @@ def story(monkeypatch):
     azure = contextlib.nullcontext(resource_manager.ResourceManager())
     monkeypatch.setattr(SANDBOX, "open_manager", lambda: azure)
     monkeypatch.setattr(stacks.Stack, "access", None)
+    # That check starts its own event loop, but these restores share a running loop.
+    monkeypatch.setattr(restore.backups, "refuse_deleted_disk", lambda _stack: None)
     story.volumes.read_backup = story.read_backup
     with world.answer_provider(story.world):
         virtual_time.run(story.take_snapshots())
