@@ -9,7 +9,7 @@ import errno
 import os
 import pathlib
 import stat
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 _MOST_BYTES = 1024**2
 # The paths that a shell passes in place of `<(command)`.
@@ -69,6 +69,20 @@ def edit(file: pathlib.Path, change: Callable[[bytes], bytes]) -> None:
             file.unlink()
     finally:
         temporary.unlink(missing_ok=True)
+
+
+def append_lines(file: pathlib.Path, lines: Sequence[str]) -> None:
+    """Add lines to a file, with the line ends that it has."""
+
+    def extend(before: bytes) -> bytes:
+        end = b"\r\n" if b"\r\n" in before else b"\n"
+        if before and not before.endswith(b"\n"):
+            before += end
+        return before + b"".join(line.encode() + end for line in lines)
+
+    # A file that `edit` creates is for its owner alone.
+    file.touch()
+    edit(file, extend)
 
 
 def write_private(path: pathlib.Path, content: bytes) -> None:

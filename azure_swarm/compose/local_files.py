@@ -10,6 +10,7 @@ one that git knows, and what editors and systems leave in a folder stays behind.
 """
 
 import hashlib
+import itertools
 import os
 import pathlib
 import posixpath
@@ -211,6 +212,19 @@ def _explain_writable_folder(project: model.Project, folder: pathlib.Path) -> st
             f"If it holds configuration of up to {MOST_FILES} files, {_ADD_READ_ONLY}."
         )
     return " ".join(sentences)
+
+
+def fits_configs(path: pathlib.Path) -> bool:
+    """True if the number and sizes of a path's files allow deploying them as configs."""
+    entries = itertools.chain([path], local_folders.find_entries(path))
+    found = filter(os.path.isfile, entries)
+    files = list(itertools.islice(found, MOST_FILES + 1))
+    return len(files) <= MOST_FILES and all(
+        0 < file.stat().st_size <= conversion.MAXIMUM_DATA["configs"]
+        for file in files
+        # A folder is deployed without its empty files, which Python packages need.
+        if file.stat().st_size or file == path or file.suffix == ".py"
+    )
 
 
 def _list_files(

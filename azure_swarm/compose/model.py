@@ -48,6 +48,11 @@ class Place(NamedTuple):
         """The mount's path in the document."""
         return ("services", self.service, self.key, self.position)
 
+    @property
+    def written(self) -> object:
+        """The mount as the document has it."""
+        return self.document.get(self.path)
+
     def __str__(self) -> str:
         return f"{self.document.file}:{self.document.line_of(self.path)}"
 

@@ -2,6 +2,7 @@
 
 import dataclasses
 import json
+import os
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Sequence
@@ -65,37 +66,64 @@ def warn_of_outdated_entries(project: model.Project) -> None:
 
 
 def warn_of_lost_data(project: model.Project, removals: Iterable[Removal]) -> None:
-    """Warn of each removed mount for data that no other mount replaces."""
+    """Warn of each removed mount that may hold data, and that no other mount replaces."""
     for removal in removals:
-        service = project.services.get(removal.service)
-        if service is None or not _loses_data(service, removal.volume):
+        if not may_lose_data(project, removal.service, removal.volume):
             continue
         target = removal.volume["target"]
         place: model.Place = removal.volume["place"]
-        written = place.document.get(place.path)
+        written = place.written
         entry = written if isinstance(written, str) else json.dumps(written)
+        remedy = f"'- {entry}'"
+        if _has_committed_files(removal.volume):
+            remedy = "a named volume for each folder with data"
         reason = (
             f"drops the mount at {target} that {place} declares, so the files there are "
-            f"lost with each task. To keep them, add '- {entry}' under "
+            f"lost with each task. To keep them, add {remedy} under "
             "'volumes: !override' in this file. If they are disposable, "
-            f"{homes.advise_ephemeral(target)}"
+            f"{advise_label(target)}"
         )
         path = ("services", removal.service, "volumes")
         line = removal.document.line_of(path)
         project.add(model.Notice.at(str(removal.document.file), line, path, reason))
 
 
-def _loses_data(service: dict[str, Any], volume: dict[str, Any]) -> bool:
-    """True if a service would write files that matter to the target of a removed mount."""
-    if volume.get("read_only") or not volume.get("source") or not volume.get("target"):
+def advise_label(target: str) -> str:
+    """Return the instruction to declare a path disposable, possibly as one of several."""
+    return (
+        f"{homes.advise_ephemeral(target)}, or append ',{target}' if that label exists"
+    )
+
+
+def is_removed(project: model.Project, name: str, target: str) -> bool:
+    """True if a deployed service neither mounts a path nor declares it disposable."""
+    if name not in project.services:
         return False
-    target = posixpath.normpath(volume["target"])
+    service = project.services[name]
     mounted = [
         posixpath.normpath(kept.get("target", "")) for kept in service["volumes"]
     ]
     spec = {"Labels": service.get("deploy", {}).get("labels", {})}
-    if target in mounted or homes.is_cache(target) or homes.is_ephemeral(spec, target):
+    return target not in mounted and not homes.is_ephemeral(spec, target)
+
+
+def may_lose_data(project: model.Project, name: str, volume: dict[str, Any]) -> bool:
+    """True if a service may write files that matter to the target of a removed mount."""
+    source = volume.get("source")
+    if volume.get("read_only") or not source or not volume.get("target"):
         return False
-    if isinstance(volume["source"], model.LocalPath):
-        return data_folders.is_for_data(volume)
-    return bool(volume["type"] == "volume")
+    target = posixpath.normpath(volume["target"])
+    if homes.is_cache(target) or not is_removed(project, name, target):
+        return False
+    if _has_committed_files(volume):
+        # Removing the whole source tree is the usual purpose of an override file.
+        context = project.services[name].get("build", {}).get("context")
+        is_source_tree = source == context or project.directory.is_relative_to(source)
+        return os.path.isdir(source) and not is_source_tree
+    return isinstance(source, model.LocalPath) or volume["type"] == "volume"
+
+
+def _has_committed_files(volume: dict[str, Any]) -> bool:
+    """True for a mount of a local path that does not become a volume by itself."""
+    is_local = isinstance(volume["source"], model.LocalPath)
+    return is_local and not data_folders.is_for_data(volume)

@@ -43,7 +43,10 @@ def _choose_kind(
     adaptation: override.Adaptation,
 ) -> Kind | None:
     """Add the entries of a tool or a doubtful service, and return its kind if that is known."""
-    if kinds.is_tool(project.services[name]):
+    service = project.services[name]
+    is_needed = any(name in needs for needs in project.dependencies.values())
+    restarts = service.get("restart", "no") != "no"
+    if kinds.is_tool(service) and not is_needed and not restarts:
         adaptation.entries += _disable(project, name)
         return Kind.DEVELOPMENT
     suggestion = kinds.suggest(project, name)
@@ -98,8 +101,8 @@ def _list_callers(project: compose.Project, disabled: str) -> Iterator[str]:
 def _make_job(project: compose.Project, name: str) -> Iterator[Entry]:
     """List the entries that make a service a job."""
     reason = (
-        "The service is a job, which runs whenever its image or configuration changes. To let "
-        "a service wait for it, use depends_on with condition: service_completed_successfully."
+        "The service is a job, which runs whenever its image or configuration changes. "
+        "A service waits for its completion only if it lists the job in depends_on."
     )
     yield Entry(("services", name, "deploy", "mode"), _JOB, reason)
     if not project.services[name].get("restart"):

@@ -12,7 +12,7 @@ from typing import TypeVar
 import yaml
 
 from azure_swarm import compose, hints, operate
-from azure_swarm.compose import loader, local_folders
+from azure_swarm.compose import loader
 
 _LONGEST_NAME = 31
 # Providers read the settings under their names, and the last two are our applications.
@@ -39,14 +39,23 @@ def ask_nobody(_prompt: str) -> None:
 
 
 def select(
-    ask: Ask, question: str, options: Sequence[_Option], suggestion: _Option
+    ask: Ask, question: str, options: Sequence[_Option], suggestion: _Option | None
 ) -> _Option | None:
     """Ask until the answer is the start of one option. Enter accepts the suggestion."""
-    while answer := ask(f"{question}\n  {'/'.join(options)} [{suggestion}]:"):
+    while answer := _read(ask, question, "/".join(options), suggestion):
         matches = [option for option in options if option.startswith(answer.lower())]
         if len(matches) == 1:
             return matches[0]
-    return None if answer is None else suggestion
+    return None
+
+
+def _read(ask: Ask, question: str, form: str, default: str | None) -> str | None:
+    """Return the typed line or the default. Without a default, Enter repeats the question."""
+    hint = f" [{default}]" if default else ""
+    while (answer := ask(f"{question}\n  {form}{hint}:")) is not None:
+        if answer or default:
+            return answer or default
+    return None
 
 
 def confirm(ask: Ask, question: str, safe: bool) -> bool:
@@ -56,7 +65,7 @@ def confirm(ask: Ask, question: str, safe: bool) -> bool:
 
 
 def select_folders(
-    ask: Ask, question: str, root: pathlib.Path, suggestion: list[pathlib.Path]
+    ask: Ask, question: str, root: pathlib.Path, suggestion: str | None
 ) -> list[pathlib.Path] | None:
     """Ask until the answer lists folders inside `root`. Enter accepts the suggestion."""
 
@@ -64,18 +73,17 @@ def select_folders(
         if root not in folder.parents or os.path.isfile(folder):
             print(f"{folder} is not a folder inside {root}.", file=sys.stderr)
             return False
-        is_known = os.path.isdir(folder) or folder in suggestion
+        is_known = os.path.isdir(folder) or answer == suggestion
         return is_known or confirm(ask, f"{folder} does not exist yet. Use it?", False)
 
-    default = local_folders.join_names(suggestion, root) or "none"
-    while answer := ask(f"{question}\n  paths with commas, or none [{default}]:"):
+    while answer := _read(ask, question, "paths with commas, or none", suggestion):
         names = [] if answer.lower() == "none" else answer.split(",")
         folders = [
             pathlib.Path(os.path.normpath(root / name.strip())) for name in names
         ]
         if all(map(accept, folders)):
             return folders
-    return None if answer is None else suggestion
+    return None
 
 
 def choose_name(given: str, file: pathlib.Path, folder: pathlib.Path) -> str:

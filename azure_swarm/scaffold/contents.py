@@ -8,13 +8,15 @@ import os
 import pathlib
 import re
 
-from azure_swarm.compose import local_folders
+from azure_swarm.compose import local_files, local_folders
+from azure_swarm.engine_api import homes
 from azure_swarm.scaffold import choices, ignores, local_mounts
 from azure_swarm.scaffold.local_mounts import Mount
 
-_DATA_NAME = re.compile(r".*(uploads?|media|storage|logs?|backups?|data|db|sqlite3?)")
+_DATA_NAME = re.compile(r"(.*[/_-])?(uploads?|media|storage|logs?|backups?)")
+_AMBIGUOUS_NAME = re.compile(r".*(data|db|sqlite3?)")
 _CONFIGURATION_PATH = re.compile(r"/etc/|/conf|/docker-entrypoint|/dashboards|/\.")
-_USUAL_DATA = ("data", "media", "storage/app", "storage", "uploads", "public/uploads")
+_USUAL_DATA = ("data", "media", "storage", "uploads", "public/uploads")
 _CODE_SUFFIX = re.compile(r"\.(py|[jt]sx?|vue|rb|php|go|rs|java|kt|cs|ex|html|s?css)")
 
 
@@ -31,9 +33,9 @@ class Survey:
 
     def __init__(self, mounts: list[Mount], ask: choices.Ask) -> None:
         self.mounts = mounts
-        self.contents: dict[pathlib.Path, Content] = {}
+        self.contents: dict[pathlib.Path, Content | None] = {}
         self.questions: dict[pathlib.Path, str] = {}
-        """The unanswered questions. For their paths, `contents` has the suggestion."""
+        """The unanswered questions. For their paths, `contents` has the suggestion, if any."""
         self.warnings: list[str] = []
         self._ask = ask
 
@@ -44,14 +46,14 @@ class Survey:
             if mount.path not in self.contents:
                 content = self._deduce(mount) or self._ask_for_content(mount)
                 self.contents[mount.path] = content
-        for path, mount in {mount.path: mount for mount in writable}.items():
+        for path in dict.fromkeys(mount.path for mount in writable):
+            writers = [mount for mount in writable if mount.path == path]
             if self.contents[path] is Content.CODE and os.path.isdir(path):
-                self._ask_for_data_folders(mount)
+                self._ask_for_data_folders(path, writers)
 
     def list_data(self) -> list[pathlib.Path]:
         """List the folders that need a volume."""
-        paths = [path for path in self.contents if self.contents[path] is Content.DATA]
-        return [path for path in paths if not os.path.isfile(path)]
+        return [path for path in self.contents if self.contents[path] is Content.DATA]
 
     def list_data_inside(self, mount: Mount) -> list[pathlib.Path]:
         """List the data folders that a service reaches through a mount of an outer folder."""
@@ -85,37 +87,49 @@ class Survey:
             return None
         return Content.CONFIGURATION
 
-    def _ask_for_content(self, mount: Mount) -> Content:
+    def _ask_for_content(self, mount: Mount) -> Content | None:
         question = (
             f"Service '{mount.service}' mounts '{mount.title}' at {mount.target}. "
             "Is that code, configuration or data?"
         )
         suggestion = _suggest_content(mount)
         answer = choices.select(self._ask, question, list(Content), suggestion)
-        if answer is None:
-            self.questions[mount.path] = f"{question} Suggested: {suggestion}."
-        if (answer or suggestion) == Content.DATA and os.path.isfile(mount.path):
-            self.warnings.append(
+        if answer is Content.DATA and os.path.isfile(mount.path):
+            self.questions[mount.path] = (
                 f"A volume cannot replace the single file '{mount.title}'. To keep data in it, "
                 "let the application store it in a folder, and mount a named volume there."
             )
+            return None
+        if answer is None:
+            self._leave_open(mount.path, question, suggestion)
         return answer or suggestion
 
-    def _ask_for_data_folders(self, mount: Mount) -> None:
-        code = mount.path
-        known = [folder for folder in self.list_data() if code in folder.parents]
-        kept = f", apart from {local_folders.join_names(known, code)}" if known else ""
-        place = f"inside '{mount.title}'{kept}"
+    def _leave_open(self, path: pathlib.Path, question: str, hint: str | None) -> None:
+        ending = f"Suggested: {hint}." if hint else "There is no safe suggestion."
+        earlier = self.questions.get(path, "")
+        self.questions[path] = f"{earlier} {question} {ending}".strip()
+        if not hint:
+            self.contents[path] = None
+
+    def _ask_for_data_folders(self, code: pathlib.Path, writers: list[Mount]) -> None:
+        known = set.intersection(*(writer.covered_folders for writer in writers))
+        known |= {folder for folder in self.list_data() if code in folder.parents}
+        kept = local_folders.join_names(sorted(known), code)
+        exception = f", apart from {kept}" if kept else ""
+        place = f"inside '{writers[0].title}'{exception}"
         question = f"Which folders hold uploads or other data {place}?"
-        candidates = _suggest_data_folders(code, known)
-        suggestion = [folder for folder in candidates if folder not in self.contents]
+        found = sorted(_find_candidates(code, known) - self.contents.keys())
+        names = local_folders.join_names(found, code)
+        is_clear = all(map(_seems_data, found) if found else map(_seems_code, writers))
+        suggestion = (names or "none") if is_clear else None
+        if found and not is_clear:
+            question += f" Candidates: {names}."
+
         answer = choices.select_folders(self._ask, question, code, suggestion)
-        folders = suggestion if answer is None else answer
-        self.contents |= dict.fromkeys(folders, Content.DATA)
-        if answer is None and (suggestion or code in self.questions):
-            names = local_folders.join_names(suggestion, code) or "none"
-            text = f"{question} Suggested: {names}."
-            self.questions[code] = f"{self.questions.get(code, '')} {text}".strip()
+        folders = found if answer is None and is_clear else answer or []
+        self.contents |= {path: Content.DATA for path in folders if path not in known}
+        if answer is None and (found or code in self.questions):
+            self._leave_open(code, question, suggestion)
         elif answer is None:
             self.warnings.append(
                 f"Each release deletes the files that services write {place}. If a folder there "
@@ -123,34 +137,54 @@ class Survey:
             )
 
 
-def _suggest_content(mount: Mount) -> Content:
-    """Suggest an answer. In doubt, a writable folder is data, because that loses no files."""
-    is_project = mount.project.directory.is_relative_to(mount.path)
-    if is_project or (mount.path / "Dockerfile").exists():
+def _suggest_content(mount: Mount) -> Content | None:
+    """Suggest an answer. In doubt there is none, because a wrong answer loses data or code."""
+    if os.path.isfile(mount.path):
+        return Content.CONFIGURATION if local_files.fits_configs(mount.path) else None
+    if _seems_code(mount):
         return Content.CODE
-    if _DATA_NAME.fullmatch(mount.target) and not _has_code(mount.path):
+    has_data_name = any(map(_DATA_NAME.fullmatch, (mount.title, mount.target)))
+    if has_data_name and not _has_code(mount.path):
         return Content.DATA
-    if _CONFIGURATION_PATH.search(mount.target) or os.path.isfile(mount.path):
-        return Content.CONFIGURATION
-    if _has_code(mount.path):
-        return Content.CODE
-    return Content.DATA if mount.is_writable else Content.CONFIGURATION
+    return Content.CONFIGURATION if _CONFIGURATION_PATH.search(mount.target) else None
 
 
-def _suggest_data_folders(
-    code: pathlib.Path, known: list[pathlib.Path]
-) -> list[pathlib.Path]:
-    """List the further folders of a source tree in which frameworks keep uploads."""
-    found: list[pathlib.Path] = []
-    for folder in [*map(code.joinpath, _USUAL_DATA), *sorted(code.glob("*/uploads"))]:
+def _seems_code(mount: Mount) -> bool:
+    is_project = mount.project.directory.is_relative_to(mount.path)
+    if is_project or mount.is_proven_code or (mount.path / "Dockerfile").exists():
+        return True
+    names = [name.fullmatch(mount.target) for name in (_DATA_NAME, _AMBIGUOUS_NAME)]
+    return not any(names) and mount.is_in_image and _has_code(mount.path)
+
+
+def _seems_data(folder: pathlib.Path) -> bool:
+    return bool(_DATA_NAME.fullmatch(folder.name)) or local_folders.is_empty(folder)
+
+
+def _find_candidates(code: pathlib.Path, known: set[pathlib.Path]) -> set[pathlib.Path]:
+    """Return the further folders of a source tree that have a usual name, or ignored files."""
+    found = set(local_folders.list_ignored_folders(code))
+    for folder in [*map(code.joinpath, _USUAL_DATA), *code.glob("*/uploads")]:
         # To git, a blank line with CRLF matches every path that ends in a slash.
         is_ignored = ignores.ask_git(folder.parent, "check-ignore", f"{folder.name}/x")
-        is_plausible = is_ignored or (os.path.isdir(folder) and not _has_code(folder))
-        is_new = not any(local_mounts.overlap(folder, other) for other in known + found)
-        if is_plausible and is_new and not os.path.isfile(folder):
-            found.append(folder)
-    return found
+        if is_ignored or (os.path.isdir(folder) and not _has_code(folder)):
+            found.add(folder)
+    return {
+        folder
+        for folder in found
+        if found.isdisjoint(folder.parents) and not _is_covered(folder, known)
+        if not homes.is_cache(relative := f"/{folder.relative_to(code)}")
+        if "/." not in relative and not os.path.isfile(folder)
+    }
+
+
+def _is_covered(folder: pathlib.Path, known: set[pathlib.Path]) -> bool:
+    """True if a folder is inside a known folder, or only leads to known folders."""
+    parents = {parent for path in known for parent in path.parents}
+    only_leads_there = {folder, *folder.glob("[!.]*")} <= parents | known
+    return only_leads_there or any(map(folder.is_relative_to, known))
 
 
 def _has_code(folder: pathlib.Path) -> bool:
-    return any(_CODE_SUFFIX.fullmatch(file.suffix) for file in folder.rglob("*"))
+    files = local_folders.list_cloned_files(folder)
+    return any(_CODE_SUFFIX.fullmatch(file.suffix) for file in files)

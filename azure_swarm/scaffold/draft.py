@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, TypeVar
 
 from azure_swarm import compose, wording
-from azure_swarm.compose import sections
+from azure_swarm.compose import local_folders, sections
 from azure_swarm.operate import projects
 from azure_swarm.scaffold import (
     adaptation,
@@ -60,8 +60,9 @@ def create(
     merged = [*files, scratch / override.FILE]
 
     def read_adapted() -> trial.Application:
-        text = override.format_entries([*changes.entries, *changes.pending])
-        merged[-1].write_text(text, encoding="utf-8")
+        # Of two entries for one key, the first is written.
+        entries = [*changes.placeholders, *changes.entries, *changes.pending]
+        merged[-1].write_text(override.format_entries(entries), encoding="utf-8")
         return allow_outside(lambda: trial.read(name, merged, settings))
 
     application = read_adapted()
@@ -76,4 +77,12 @@ def create(
     if files[-1].match(f"{projects.FOLDER}/{override.FILE}") and files[:-1]:
         original = trial.load(name, files[:-1], settings)
         changes.warnings += removals.list_warnings(original, project)
+        # The team may have deleted a folder's line from .dockerignore on purpose.
+        changes.data_folders.clear()
+    elif names := local_folders.join_names(changes.filled_folders, project.directory):
+        changes.warnings.append(
+            f"These data folders have files: {names}. A volume gets only the files that the "
+            "first image has at its path, so check what .dockerignore excludes. Add files with "
+            "'azure-swarm cp'. If a service only reads a folder, mount it with :ro instead."
+        )
     return Draft(application, merged, changes)

@@ -150,20 +150,6 @@ def plan_lines(file: pathlib.Path, wanted: Iterable[str]) -> Lines:
     return {file: [line for line in wanted if line not in present]}
 
 
-def append(file: pathlib.Path, lines: Sequence[str]) -> None:
-    """Add lines to a file, with the line ends that it has."""
-
-    def extend(before: bytes) -> bytes:
-        end = b"\r\n" if b"\r\n" in before else b"\n"
-        if before and not before.endswith(b"\n"):
-            before += end
-        return before + b"".join(line.encode() + end for line in lines)
-
-    # A file that `edit` creates is for its owner alone.
-    file.touch()
-    user_files.edit(file, extend)
-
-
 def _list_inside(folder: pathlib.Path, paths: Iterable[pathlib.Path]) -> list[str]:
     inside = [path for path in paths if folder in path.parents]
     return [path.relative_to(folder).as_posix() for path in inside]

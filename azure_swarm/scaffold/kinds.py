@@ -42,6 +42,8 @@ def is_tool(service: dict[str, Any]) -> bool:
 def suggest(project: compose.Project, name: str) -> Kind | None:
     """Return the suggested kind of a service, or None if there is no reason to ask."""
     service = project.services[name]
+    if is_tool(service):
+        return Kind.DEVELOPMENT
     command = get_command(service)
     signs = [
         service.get("restart") in ("always", "unless-stopped"),

@@ -2,7 +2,6 @@
 
 import dataclasses
 import functools
-import itertools
 import os
 import pathlib
 import posixpath
@@ -10,14 +9,7 @@ import re
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.compose import (
-    conversion,
-    data_folders,
-    dockerfiles,
-    local_files,
-    local_folders,
-    model,
-)
+from azure_swarm.compose import data_folders, dockerfiles, model
 from azure_swarm.engine_api import databases
 from azure_swarm.scaffold import images
 
@@ -83,17 +75,15 @@ class Mount:
         return bool(is_server or (is_storage and databases.is_database_image(image)))
 
     @property
-    def fits_configs(self) -> bool:
-        """True if the number and sizes of the files allow deploying them as configs."""
-        entries = itertools.chain([self.path], local_folders.find_entries(self.path))
-        found = filter(os.path.isfile, entries)
-        files = list(itertools.islice(found, local_files.MOST_FILES + 1))
-        return len(files) <= local_files.MOST_FILES and all(
-            0 < file.stat().st_size <= conversion.MAXIMUM_DATA["configs"]
-            for file in files
-            # A folder is deployed without its empty files, which Python packages need.
-            if file.stat().st_size or file == self.path or file.suffix == ".py"
-        )
+    def covered_folders(self) -> set[pathlib.Path]:
+        """The folders inside this mount at which the service mounts a named volume."""
+        return {
+            self.path / posixpath.relpath(volume["target"], self.target)
+            for volume in self.project.services[self.service]["volumes"]
+            if volume.get("source") in self.project.volumes
+            if volume["target"].startswith(f"{self.target}/")
+            if not PACKAGES.fullmatch(volume["target"])
+        }
 
     def locate(self, inner: pathlib.Path) -> str:
         """Return the container path of a local path inside this mount."""
@@ -105,7 +95,7 @@ def list_mounts(project: compose.Project) -> list[Mount]:
     mounts = []
     for name, service in project.services.items():
         for volume in service["volumes"]:
-            if home := _HOME.search(str(get_written(volume))):
+            if home := _HOME.search(str(volume["place"].written)):
                 mounts.append(Mount(project, name, volume, pathlib.Path(f"~{home[1]}")))
             elif isinstance(source := volume.get("source"), model.LocalPath):
                 mounts.append(Mount(project, name, volume, pathlib.Path(source)))
@@ -116,12 +106,6 @@ def _is_relevant(mount: Mount) -> bool:
     if mount.is_empty_in_clone:
         return not PACKAGES.fullmatch(mount.target)
     return mount.is_in_home or os.path.exists(mount.path)
-
-
-def get_written(volume: dict[str, Any]) -> object:
-    """Return a loaded mount as its file has it."""
-    place: model.Place = volume["place"]
-    return place.document.get(place.path)
 
 
 def overlap(first: pathlib.Path, second: pathlib.Path) -> bool:

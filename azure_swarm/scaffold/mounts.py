@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.compose import dockerfiles, model
+from azure_swarm.compose import dockerfiles, local_files, local_folders, model
 from azure_swarm.engine_api import homes
 from azure_swarm.scaffold import choices, contents, images, local_mounts, override
 from azure_swarm.scaffold.contents import Content
@@ -28,12 +28,15 @@ def adapt(
     survey = contents.Survey(mounts, ask)
     adaptation.warnings += survey.warnings
     adaptation.open_choices += survey.questions.values()
-    # The loader accepts a small file with a warning, so no other entry waits for its answer.
-    files = [mount for mount in mounts if os.path.isfile(mount.path)]
-    small_files = {mount.path for mount in files if mount.fits_configs}
-    open_files = survey.questions.keys() & small_files
-    undecided = survey.questions.keys() - small_files
-    mounts = [mount for mount in mounts if mount.path not in open_files]
+    # No other entry waits for the answer about a file.
+    open_files = set(filter(os.path.isfile, survey.questions))
+    undecided = survey.questions.keys() - open_files
+    unknown = [path for path in undecided if survey.contents[path] is None]
+
+    def is_blocked(mount: Mount) -> bool:
+        if mount.path in open_files:
+            return not local_files.fits_configs(mount.path)
+        return any(local_mounts.overlap(mount.path, path) for path in unknown)
 
     def is_pending(path: pathlib.Path) -> bool:
         return any(local_mounts.overlap(path, other) for other in undecided)
@@ -42,14 +45,23 @@ def adapt(
     for name in project.services:
         own = [mount for mount in mounts if mount.service == name]
         rewrite = _Rewrite(project, name, survey, keys)
+        blocked = list(filter(is_blocked, own))
+        unchanged = open_files | {mount.path for mount in blocked}
+        own = [mount for mount in own if mount.path not in unchanged]
         must_wait = any(is_pending(mount.path) for mount in own)
         entries = adaptation.pending if must_wait else adaptation.entries
         entries += rewrite.list_entries(own)
         adaptation.warnings += rewrite.warnings
+        if blocked:
+            adaptation.placeholders.append(rewrite.make_placeholder(blocked))
     for folder, key in keys.items():
         entries = adaptation.pending if is_pending(folder) else adaptation.entries
         entries.append(Entry(("volumes", key), {}))
-    adaptation.data_folders += survey.list_data()
+    data = survey.list_data()
+    adaptation.data_folders += [folder for folder in data if not is_pending(folder)]
+    filled = {folder for folder in data if not local_folders.is_empty(folder)}
+    databases = {mount.path for mount in mounts if mount.is_database_storage}
+    adaptation.filled_folders += sorted(filled - databases)
 
 
 def _name_volumes(
@@ -130,6 +142,14 @@ class _Rewrite:
                 "the override file: it adds the files, but ignores later edits of the Dockerfile."
             )
 
+    def make_placeholder(self, blocked: list[Mount]) -> Entry:
+        """Return the rewritten mounts, with a tmpfs for each mount that has no answer."""
+        lines = dict(self._lines)
+        for target in (mount.target for mount in blocked):
+            lines[target] = {"type": "tmpfs", "target": override.escape(target)}
+        path = ("services", self._name, "volumes")
+        return Entry(path, list(lines.values()), tag=override.REPLACE)
+
     def _replace(self, mount: Mount) -> None:
         path = mount.title
         if self._survey.contents[mount.path] is Content.DATA:
@@ -148,13 +168,13 @@ class _Rewrite:
     def _belongs_in_image(self, mount: Mount) -> bool:
         """True for a folder of code, and for configuration that configs cannot deliver."""
         if not os.path.isdir(mount.path):
-            return not mount.fits_configs and mount.is_in_image
+            return not local_files.fits_configs(mount.path) and mount.is_in_image
         if self._survey.contents[mount.path] is Content.CODE:
             return True
         signs = [
             self._project.directory.is_relative_to(mount.path),
             self._survey.list_data_inside(mount),
-            not mount.fits_configs,
+            not local_files.fits_configs(mount.path),
         ]
         return any(signs) and not mount.is_empty_in_clone
 
@@ -220,7 +240,7 @@ def _write_unchanged(project: compose.Project, volume: dict[str, Any]) -> object
         # The path is relative to another folder.
         source = local_mounts.show(project, pathlib.Path(volume["source"]))
         return _write(source, volume["target"], volume)
-    return local_mounts.get_written(volume)
+    return volume["place"].written
 
 
 def _write(source: str, target: str, volume: dict[str, Any]) -> str:

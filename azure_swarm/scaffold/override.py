@@ -35,10 +35,14 @@ class Adaptation:
     entries: list[Entry] = dataclasses.field(default_factory=list)
     pending: list[Entry] = dataclasses.field(default_factory=list)
     """The entries that the suggested answers about mounts would add."""
+    placeholders: list[Entry] = dataclasses.field(default_factory=list)
+    """The entries that let a trial run despite mounts without a suggestion."""
     open_choices: list[str] = dataclasses.field(default_factory=list)
     warnings: list[str] = dataclasses.field(default_factory=list)
     data_folders: list[pathlib.Path] = dataclasses.field(default_factory=list)
     """The local folders that volumes replace, whose files must not reach an image."""
+    filled_folders: list[pathlib.Path] = dataclasses.field(default_factory=list)
+    """The actual and suggested data folders with files that a service may need."""
 
 
 def deactivate(entries: Sequence[Entry]) -> list[Entry]:

@@ -13,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from azure_swarm import compose, hints, operate, pulumi_files
+from azure_swarm import compose, hints, operate, pulumi_files, user_files
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm import port_lists
 from azure_swarm.engine_api import homes
@@ -113,8 +113,7 @@ def create(
         writer.write_project()
         if planned:
             writer.write(*planned)
-            report = writer.report
-            report.ci_commands = workflow.list_commands(report.name, report.location)
+            writer.report.ci_commands = [f"{hints.SCRIPT} ci setup"]
         writer.review()
     return writer.report
 
@@ -305,7 +304,7 @@ class _Writer:
         ).items():
             if lines:
                 file.parent.mkdir(exist_ok=True)
-                ignores.append(file, lines)
+                user_files.append_lines(file, lines)
                 self.report.appended[self._show(file)] = lines
 
         entries = self._draft.entries
@@ -363,7 +362,7 @@ class _Writer:
     def _review_stack(self, stack: str) -> None:
         report = self.report
         application = self._draft.application
-        is_pending = bool(self._draft.changes.pending)
+        is_pending = self._draft.changes.pending or self._draft.changes.placeholders
         try:
             settings = trial.read_settings(self._target, stack)
             if is_pending:

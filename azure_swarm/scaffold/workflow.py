@@ -7,7 +7,7 @@ import string
 from azure_swarm import hints, operate
 from azure_swarm.scaffold import ignores
 
-_TEMPLATES = pathlib.Path(__file__).with_name("templates")
+_FILE = pathlib.Path(__file__).with_name("templates") / "deploy.yml.template"
 
 
 class _Template(string.Template):
@@ -30,16 +30,9 @@ def plan(system: str, project: pathlib.Path) -> tuple[pathlib.Path, str]:
     root = pathlib.Path(top)
     branch = json.dumps(_find_branch(root), ensure_ascii=False)
     folder = json.dumps(str(project.relative_to(root)), ensure_ascii=False)
-    text = _read("deploy.yml").substitute(branch=branch, folder=folder)
+    template = _Template(_FILE.read_text(encoding="utf-8"))
+    text = template.substitute(branch=branch, folder=folder)
     return root / ".github/workflows/deploy.yml", text
-
-
-def list_commands(name: str, location: str) -> list[str]:
-    """List the commands that prepare Azure and GitHub for the workflow.
-
-    The arguments remain for compatibility: `ci setup` reads them from the project.
-    """
-    return [f"{hints.SCRIPT} ci setup"]
 
 
 def _find_branch(root: pathlib.Path) -> str:
@@ -49,7 +42,3 @@ def _find_branch(root: pathlib.Path) -> str:
         return remote.removeprefix("refs/remotes/origin/")
     local = ignores.ask_git(root, "branch", "--format=%(refname:short)").split()
     return "master" if "master" in local and "main" not in local else "main"
-
-
-def _read(file: str) -> _Template:
-    return _Template((_TEMPLATES / f"{file}.template").read_text(encoding="utf-8"))

@@ -94,7 +94,8 @@ def _list_open_choices(report: project.Report) -> Iterator[str]:
     if report.open_choices:
         yield (
             "Answer in the override file before you deploy: check the suggested lines, and "
-            "uncomment them. For a file that is only read, add :ro to its mount."
+            "uncomment them. Without a suggestion, follow the file's header. "
+            "For a file that is only read, add :ro to its mount."
         )
     if report.open_choices and any(
         path.endswith(override.FILE) for path in report.created

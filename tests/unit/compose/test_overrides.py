@@ -52,7 +52,8 @@ def test_a_tag_that_hides_a_volume_is_a_warning_with_the_line_to_add(tmp_path):
         "prod.yaml:2: services.web.volumes drops the mount at /data that compose.yaml:6 "
         "declares, so the files there are lost with each task. To keep them, add "
         "'- rows:/data' under 'volumes: !override' in this file. If they are disposable, "
-        "add 'azure-swarm.ephemeral: /data' to the service's deploy.labels."
+        "add 'azure-swarm.ephemeral: /data' to the service's deploy.labels, or append "
+        "',/data' if that label exists."
     ]
 
 
@@ -116,3 +117,22 @@ def test_a_null_value_in_an_override_changes_nothing(tmp_path, override):
     spec = _convert(tmp_path, base, override)
 
     assert spec == _convert(tmp_path, base)
+
+
+@pytest.mark.parametrize(
+    "remedy",
+    [
+        "volumes: !override ['rows:/app/pics']",
+        "volumes: !reset [], deploy: {labels: {azure-swarm.ephemeral: '/app,/app/pics'}}",
+    ],
+)
+def test_a_hidden_folder_with_committed_files_is_a_warning(tmp_path, remedy):
+    (tmp_path / "pics").mkdir()
+    (tmp_path / "pics/a.png").write_text("x")
+    base = f"{_WITH_ROWS}    - ./pics:/app/pics"
+    hiding = "volumes: !reset [], deploy: {labels: {azure-swarm.ephemeral: /app}}"
+
+    (warning,) = _list_warnings(tmp_path, base, f"services:\n  web: {{{hiding}}}")
+
+    assert "add a named volume for each folder with data" in warning
+    assert _list_warnings(tmp_path, base, f"services:\n  web: {{{remedy}}}") == []

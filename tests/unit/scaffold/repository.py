@@ -11,8 +11,9 @@ from azure_swarm.scaffold import choices, draft, override, trial
 COPIES_ALL = "FROM python:3\nWORKDIR /app\nCOPY . .\nCMD main.py\n"
 
 
-def press_enter(_prompt):
-    """Accept every suggestion."""
+def press_enter(prompt):
+    """Accept every suggestion, and fail at a question without a suggestion."""
+    assert prompt.endswith("]:"), prompt
     return ""
 
 

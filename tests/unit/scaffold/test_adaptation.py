@@ -4,7 +4,8 @@ import subprocess
 
 import pytest
 
-from azure_swarm.scaffold import choices
+from azure_swarm.components.swarm import compose_stack
+from azure_swarm.scaffold import choices, ports
 from tests.unit.scaffold.repository import answer
 
 WEB = {"build": ".", "ports": ["8000:8000"]}
@@ -128,6 +129,15 @@ def test_a_migration_is_suggested_as_a_job(repo, name, service):
     assert services[name].restart_condition == "none"
 
 
+def test_a_service_is_deployed_after_the_confirmed_job_that_it_depends_on(repo):
+    written = {"app": WEB | {"depends_on": ["migrate"]}, "migrate": {"build": "."}}
+
+    services = repo.adapt(written, answer("job"))
+
+    assert services["migrate"].is_job
+    assert compose_stack.order_services("app", repo.model)["app"] == ["migrate"]
+
+
 def test_a_development_setup_is_adapted(repo):
     services = repo.adapt(DEVELOPMENT, **SECTIONS)
 
@@ -240,3 +250,23 @@ def test_a_risk_of_the_build_is_named(repo, files, keys, text):
 
     (warning,) = repo.draft.changes.warnings
     assert text in warning
+
+
+@pytest.mark.parametrize(
+    ("web", "tool"), [({}, {"restart": "always"}), ({"depends_on": ["sql"]}, {})]
+)
+def test_a_tool_that_restarts_or_is_needed_is_an_open_choice(repo, web, tool):
+    sql = {"image": "adminer", "ports": ["80:8080"], **tool}
+
+    services = repo.adapt({"web": WEB | web, "sql": sql}, choices.ask_nobody)
+
+    assert "sql" in services
+    (public,) = ports.choose_public(repo.model, {}, choices.ask_nobody)
+    assert public.service == "web"
+    assert list(repo.enable_suggestions()) == ["web"]
+
+
+def test_any_other_tool_is_disabled_without_a_question(repo):
+    sql = {"image": "adminer", "restart": "no", "depends_on": ["web"]}
+
+    assert list(repo.adapt({"web": WEB, "sql": sql}, answer())) == ["web"]

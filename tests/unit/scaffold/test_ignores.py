@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from azure_swarm import compose, operate
+from azure_swarm import compose, operate, user_files
 from azure_swarm.scaffold import ignores, review, trial
 
 FILE = """\
@@ -37,7 +37,7 @@ def test_lines_are_appended_as_the_file_has_them(tmp_path, before, after):
     file = tmp_path / ".gitignore"
     file.write_bytes(before)
 
-    ignores.append(file, ["new"])
+    user_files.append_lines(file, ["new"])
 
     assert file.read_bytes() == after
 
@@ -112,7 +112,7 @@ def test_git_then_ignores_all_private_files(loaded, tmp_path):
     (tmp_path / "api/key[1].txt").touch()
 
     ((file, lines),) = ignores.plan_git(tmp_path, ignores.list_private(loaded)).items()
-    ignores.append(file, lines)
+    user_files.append_lines(file, lines)
 
     assert len(lines) == 1
     assert (

@@ -57,7 +57,10 @@ def test_a_small_folder_that_the_image_is_missing_becomes_read_only(repo, files,
 def test_source_code_is_copied_into_a_pulled_image(repo):
     repo.write({"site/index.js": "{}"})
 
-    repo.adapt({"web": {"image": "node:22", "volumes": ["./site:/my $$site"]}})
+    repo.adapt(
+        {"web": {"image": "node:22", "volumes": ["./site:/my $$site"]}},
+        answer("code", "none"),
+    )
 
     build = repo.model.builds["web"]
     assert build.context == repo.folder / "site"
@@ -97,18 +100,19 @@ def test_each_uploads_folder_gets_a_volume_and_keeps_its_files_out_of_the_image(
     repo.write({f"src/{name}": "x" for name in files})
 
     services = repo.adapt(
-        {"web": {"image": "python", "command": "x", "volumes": ["./src:/srv"]}}
+        {"web": {"image": "python", "command": "x", "volumes": ["./src:/srv"]}},
+        answer("code", ""),
     )
 
-    assert list(list_mounts(services["web"])) == ["/srv/storage", "/srv/public/uploads"]
+    assert list(list_mounts(services["web"])) == ["/srv/public/uploads", "/srv/storage"]
     lines = ignores.plan_images(
         repo.draft.application.project, [], repo.draft.changes.data_folders
     )
     assert lines == {
         repo.folder / "src/.dockerignore": [
+            "public/uploads/*",
             "storage/*",
             "!storage/a/.keep",
-            "public/uploads/*",
         ]
     }
 
@@ -272,7 +276,7 @@ def test_a_mount_without_proof_is_refused_until_it_has_an_answer(
 
     assert f"# Open choice: Service 'web' mounts '{source}'" in repo.override
     assert len(repo.adapt_again().changes.open_choices) == 1
-    repo.enable_suggestions()
+    repo.adapt({"web": web}, answer("code", "none"))
     changes = repo.adapt_again().changes
     assert (changes.open_choices, changes.warnings) == ([], [])
 
@@ -298,16 +302,26 @@ def test_a_second_run_warns_of_a_mount_that_was_removed_without_proof(
     repo, source, target, file
 ):
     repo.write({file: "x"})
-    repo.adapt({"web": {"build": ".", "volumes": [".:/app", f"{source}:{target}"]}})
+    web = {"build": ".", "volumes": [".:/app", f"{source}:{target}"]}
+    repo.plan({"web": web}, choices.ask_nobody, {})
     removal = "services:\n  web:\n    volumes: !reset []\n"
     repo.replace_override(removal)
 
-    (warning,) = repo.adapt_again().changes.warnings
+    code, other = list_second_warnings(repo)
 
-    assert warning.startswith(f"The override file hides '{source}' from 'web', so")
-    label = re.search("add '(.*?)'", warning)[1]
-    repo.replace_override(removal + f"    deploy: {{labels: {{{label}}}}}")
-    assert repo.adapt_again().changes.warnings == []
+    label = re.search("add '(.*?)'", code)[1] + re.search("append '(.*?)'", other)[1]
+    assert label.endswith(f": /app,{target}")
+    repo.replace_override(removal + f"    deploy:\n      labels:\n        {label}")
+    assert list_second_warnings(repo) == []
+
+
+def list_second_warnings(repo):
+    """List the warnings of a second run, followed by those of its preview."""
+    again = repo.adapt_again()
+    notices = again.application.model.warnings
+    return again.changes.warnings + [
+        str(item) for item in notices if not item.is_harmless
+    ]
 
 
 @pytest.mark.parametrize(
@@ -320,7 +334,7 @@ def test_a_second_run_warns_of_a_mount_that_was_removed_without_proof(
 def test_shared_files_stay_shared_and_an_older_override_gets_a_warning(
     repo, own, other
 ):
-    repo.write({".gitignore": "pictures/", "pictures/local.png": "x"})
+    repo.write({} if own else {".gitignore": "pictures/", "pictures/local.png": "x"})
     web = {"build": ".", "volumes": [".:/app", *own]}
     written = {"web": web, "proxy": {"image": "nginx", "volumes": [other]}}
 
@@ -330,9 +344,12 @@ def test_shared_files_stay_shared_and_an_older_override_gets_a_warning(
     assert list(list_mounts(services["web"]).values()) == [shared]
 
     repo.replace_override("services: {web: {volumes: !reset []}}")
-    (warning,) = repo.adapt_again().changes.warnings
-    line = re.search("Add '(.*?)'", warning)[1]
-    fixed = repo.replace_override(f"services:\n web:\n  volumes: !override\n  {line}")
+    removal, separation = repo.adapt_again().changes.warnings
+    label = re.search("add '(.*?)'", removal)[1]
+    line = re.search("Add '(.*?)'", separation)[1]
+    fixed = repo.replace_override(
+        f"services:\n web:\n  deploy: {{labels: {{{label}}}}}\n  volumes: !override\n  {line}"
+    )
     assert fixed["web"].mounts == services["web"].mounts
     assert repo.adapt_again().changes.warnings == []
 

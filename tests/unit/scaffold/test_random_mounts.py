@@ -108,8 +108,12 @@ def test_without_answers_a_writable_folder_is_kept_or_proven_or_refused(repo, se
     if repo.draft.changes.open_choices:
         with pytest.raises(compose.ComposeError, match="volumes"):
             repo.read()
-        repo.enable_suggestions()
-        assert repo.adapt_again().changes.open_choices == []
+        if "no safe suggestion" in " ".join(repo.draft.changes.open_choices):
+            with pytest.raises(compose.ComposeError, match="volumes"):
+                repo.enable_suggestions()
+        else:
+            repo.enable_suggestions()
+            assert repo.adapt_again().changes.open_choices == []
         return
     services = repo.read()
     # The Dockerfile copies the whole repository to /app.

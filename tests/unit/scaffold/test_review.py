@@ -53,6 +53,19 @@ def test_open_choices_are_reported_and_their_comments_can_be_enabled(repo):
     assert list_web_volumes(repo) == {"/app/media": "app_media"}
 
 
+def test_a_choice_without_a_suggestion_is_answered_as_the_header_says(repo):
+    text = "services: {web: {build: ., ports: ['80:80'], volumes: ['./pics:/pics']}}"
+    repo.write({"compose.yaml": text, "pics/a.png": "x"})
+
+    report = project.create(repo.folder, location="westus", pin=PIN)
+
+    assert (len(report.open_choices), len(report.stacks), report.warnings) == (1, 3, [])
+    with (repo.folder / "deploy/compose.override.yaml").open("a") as file:
+        file.write("services: {web: {volumes: !override ['pics:/pics']}}\n")
+        file.write("volumes: {pics: {}}")
+    assert list_web_volumes(repo) == {"/pics": "app_pics"}
+
+
 def test_a_terminal_is_asked_and_the_image_volume_does_not_keep_code(repo, monkeypatch):
     repo.write({**FILES, "bills/.keep": ""})
     keyboard, terminal = os.openpty()
