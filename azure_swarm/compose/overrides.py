@@ -81,18 +81,11 @@ def warn_of_lost_data(project: model.Project, removals: Iterable[Removal]) -> No
             f"drops the mount at {target} that {place} declares, so the files there are "
             f"lost with each task. To keep them, add {remedy} under "
             "'volumes: !override' in this file. If they are disposable, "
-            f"{advise_label(target)}"
+            f"{homes.advise_ephemeral(target)}"
         )
         path = ("services", removal.service, "volumes")
         line = removal.document.line_of(path)
         project.add(model.Notice.at(str(removal.document.file), line, path, reason))
-
-
-def advise_label(target: str) -> str:
-    """Return the instruction to declare a path disposable, possibly as one of several."""
-    return (
-        f"{homes.advise_ephemeral(target)}, or append ',{target}' if that label exists"
-    )
 
 
 def is_removed(project: model.Project, name: str, target: str) -> bool:

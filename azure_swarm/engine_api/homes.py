@@ -244,7 +244,10 @@ def is_ephemeral(spec: ApiObject, target: str) -> bool:
 
 def advise_ephemeral(target: str) -> str:
     """Return the instruction to declare the files at a container path disposable."""
-    return f"add '{EPHEMERAL_LABEL}: {target}' to the service's deploy.labels"
+    return (
+        f"add '{EPHEMERAL_LABEL}: {target}' to the service's deploy.labels "
+        f"(or append ',{target}' if that label exists)"
+    )
 
 
 def find_folder(mount: ApiObject) -> str:

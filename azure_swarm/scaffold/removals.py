@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 from azure_swarm import compose
 from azure_swarm.compose import local_folders, overrides
+from azure_swarm.engine_api import homes
 from azure_swarm.scaffold import local_mounts
 
 
@@ -20,7 +21,7 @@ def list_warnings(original: compose.Project, merged: compose.Project) -> Iterato
                 f"{removal}, so a release can delete the files that are written there. "
                 f"{_describe_sharing(mount, merged)}Mount a named volume at each folder with "
                 "data, in every service that uses it. If the rest is code that the image "
-                f"contains, {overrides.advise_label(mount.target)}."
+                f"contains, {homes.advise_ephemeral(mount.target)}."
             )
         elif not (mount.is_writable or mount.is_in_home or mount.is_in_image):
             yield f"{removal}. If the service needs it, add it under 'volumes: !override'."

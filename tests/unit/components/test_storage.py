@@ -243,7 +243,8 @@ def test_an_anonymous_volume_that_is_kept_is_announced(program):
         "has an anonymous volume at /app/public, which becomes the named volume "
         "app_db.app.public. It keeps its files across releases, and hides those of newer "
         "images. To start each task with the image's files instead, add "
-        "'azure-swarm.ephemeral: /app/public' to the service's deploy.labels."
+        "'azure-swarm.ephemeral: /app/public' to the service's deploy.labels "
+        "(or append ',/app/public' if that label exists)."
     )
 
 

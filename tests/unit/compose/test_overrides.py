@@ -52,8 +52,8 @@ def test_a_tag_that_hides_a_volume_is_a_warning_with_the_line_to_add(tmp_path):
         "prod.yaml:2: services.web.volumes drops the mount at /data that compose.yaml:6 "
         "declares, so the files there are lost with each task. To keep them, add "
         "'- rows:/data' under 'volumes: !override' in this file. If they are disposable, "
-        "add 'azure-swarm.ephemeral: /data' to the service's deploy.labels, or append "
-        "',/data' if that label exists."
+        "add 'azure-swarm.ephemeral: /data' to the service's deploy.labels (or append "
+        "',/data' if that label exists)."
     ]
 
 
