@@ -6,6 +6,6 @@ from tests import variations
 from tests.simulation.data import scenarios
 
 
-@pytest.mark.parametrize("seed", variations.sample([3, 0, 7, 9, 30, 58], every=6))
+@pytest.mark.parametrize("seed", variations.sample([63, 0, 3, 7, 9, 30, 58], every=7))
 def test_rows_and_released_code_are_served_and_refusals_change_nothing(seed):
     assert str(scenarios.find_fault(seed) or "") == ""

@@ -1,7 +1,7 @@
 """Swarm: initializes a Docker swarm, or adopts the swarm that a manager already belongs to."""
 
 import math
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any
 
 from azure_swarm.boot import host_names
@@ -23,6 +23,8 @@ from azure_swarm.providers.swarm.types import ingress
 from azure_swarm.providers.swarm.volumes import mount_changes, node_data, postgres_files
 
 _HISTORY = 5
+_LEAVING = "leavingHosts"
+"""The state's key for the hosts that an update was to remove, in case it failed to do so."""
 _HOUR = 3_600 * 10**9
 _CERTIFICATE_HOURS = 2_160
 _REMOVAL_SECONDS = 180
@@ -188,7 +190,8 @@ class Swarm(kit.ResourceType):
                     "Run 'up' to remove these nodes."
                 )
             replaced = planner.list_replaced(nodes, hosts)
-            if leftovers or replaced:
+            ready = {node.hostname for node in nodes if node.ready}
+            if leftovers or replaced or ready.intersection(state.get(_LEAVING, ())):
                 return True
 
             if inputs["autolock"]:
@@ -332,6 +335,7 @@ class Swarm(kit.ResourceType):
         fixed = _read_fixed(swarm)
         inputs |= {key: value for key, value in fixed.items() if key in state}
         outputs = await _read_outputs(client, resource_id, inputs.get("managers", []))
+        outputs |= _record_leaving(state.get(_LEAVING, ()))
         return kit.ReadResult(resource_id, outputs, inputs)
 
     async def update(
@@ -379,7 +383,12 @@ class Swarm(kit.ResourceType):
 
         rotates = state.get("tokenRotation", "") != inputs["tokenRotation"]
         await _apply_settings(client, inputs, _ROTATION if rotates else None)
-        return await _read_outputs(client, resource_id, inputs["managers"])
+        outputs = await _read_outputs(client, resource_id, inputs["managers"])
+        return outputs | _record_leaving(client.leaving)
+
+
+def _record_leaving(hosts: Collection[str]) -> Plain:
+    return {_LEAVING: sorted(hosts)} if hosts else {}
 
 
 def _list_hosts(inputs: Plain) -> list[str]:
@@ -438,9 +447,10 @@ async def _check_change(
     # After a leader election, healthy nodes are briefly not ready. This call waits for
     # them.
     await client.list_nodes()
-    before = {}
+    before: Plain = {}
     if state is not None:
-        before = state.get("nodes") or wanted
+        before = {host: {} for host in state.get(_LEAVING, ())}
+        before |= state.get("nodes") or wanted
     moving = inputs.get("movingVolumes") or ()
     client.planned_mounts = _read_mounts(inputs)
     client.leaving = await node_data.check_plan(
