@@ -78,9 +78,8 @@ def select_folders(
 
     while answer := _read(ask, question, "paths with commas, or none", suggestion):
         names = [] if answer.lower() == "none" else answer.split(",")
-        folders = [
-            pathlib.Path(os.path.normpath(root / name.strip())) for name in names
-        ]
+        paths = [os.path.normpath(root / name.strip()) for name in names]
+        folders = list(map(pathlib.Path, paths))
         if all(map(accept, folders)):
             return folders
     return None

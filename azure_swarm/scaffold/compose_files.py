@@ -70,9 +70,8 @@ def find_root(start: pathlib.Path) -> pathlib.Path:
 
 
 def _find_default(folder: pathlib.Path) -> pathlib.Path | None:
-    return next(
-        (folder / name for name in _DEFAULTS if (folder / name).is_file()), None
-    )
+    files = [folder / name for name in _DEFAULTS]
+    return next((file for file in files if file.is_file()), None)
 
 
 def choose(root: pathlib.Path, ask: choices.Ask) -> list[pathlib.Path]:

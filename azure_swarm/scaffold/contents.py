@@ -10,11 +10,11 @@ import re
 
 from azure_swarm.compose import local_files, local_folders
 from azure_swarm.engine_api import homes
-from azure_swarm.scaffold import choices, ignores, local_mounts
+from azure_swarm.scaffold import choices, ignores, images, local_mounts
 from azure_swarm.scaffold.local_mounts import Mount
 
 _DATA_NAME = re.compile(r"(.*[/_-])?(uploads?|media|storage|logs?|backups?)")
-_AMBIGUOUS_NAME = re.compile(r".*(data|db|sqlite3?)")
+_AMBIGUOUS_NAME = re.compile(r".*[/._-](data|db|sqlite3?)")
 _CONFIGURATION_PATH = re.compile(r"/etc/|/conf|/docker-entrypoint|/dashboards|/\.")
 _USUAL_DATA = ("data", "media", "storage", "uploads", "public/uploads")
 _CODE_SUFFIX = re.compile(r"\.(py|[jt]sx?|vue|rb|php|go|rs|java|kt|cs|ex|html|s?css)")
@@ -139,13 +139,14 @@ class Survey:
 
 def _suggest_content(mount: Mount) -> Content | None:
     """Suggest an answer. In doubt there is none, because a wrong answer loses data or code."""
+    if _AMBIGUOUS_NAME.fullmatch(mount.target):
+        return None
     if os.path.isfile(mount.path):
         return Content.CONFIGURATION if local_files.fits_configs(mount.path) else None
+    if any(map(_DATA_NAME.fullmatch, (mount.title, mount.target))):
+        return None if _has_code(mount.path) else Content.DATA
     if _seems_code(mount):
         return Content.CODE
-    has_data_name = any(map(_DATA_NAME.fullmatch, (mount.title, mount.target)))
-    if has_data_name and not _has_code(mount.path):
-        return Content.DATA
     return Content.CONFIGURATION if _CONFIGURATION_PATH.search(mount.target) else None
 
 
@@ -153,8 +154,10 @@ def _seems_code(mount: Mount) -> bool:
     is_project = mount.project.directory.is_relative_to(mount.path)
     if is_project or mount.is_proven_code or (mount.path / "Dockerfile").exists():
         return True
-    names = [name.fullmatch(mount.target) for name in (_DATA_NAME, _AMBIGUOUS_NAME)]
-    return not any(names) and mount.is_in_image and _has_code(mount.path)
+    # An image that runs its default command, such as WordPress, may write beside the code.
+    stage = images.read_stage(mount.project, mount.service)
+    command = mount.project.services[mount.service].get("command") or stage.command
+    return bool(command or mount.is_in_image) and _has_code(mount.path)
 
 
 def _seems_data(folder: pathlib.Path) -> bool:

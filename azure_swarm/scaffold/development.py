@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from azure_swarm import compose
 from azure_swarm.components.swarm import untracked_files
 from azure_swarm.compose import debug_settings, dockerfiles
-from azure_swarm.scaffold import kinds
+from azure_swarm.scaffold import images, kinds
 
 _COMMAND = re.compile(
     r"runserver|--reload|nodemon|ts-node-dev|(npm run|yarn|pnpm)( run)? (start:)?dev|ng serve"
@@ -27,7 +27,7 @@ def list_warnings(project: compose.Project) -> Iterator[str]:
     resetting = []
     for name, service in project.services.items():
         build = dockerfiles.find_build(project, name)
-        stage = dockerfiles.read_stage(build) if build else dockerfiles.Stage()
+        stage = images.read_stage(project, name)
         command = kinds.get_command(service) or stage.command
         variables = _list_variables(project, name, stage, command)
         signs = [*variables, *_find_first(_COMMAND, command)]

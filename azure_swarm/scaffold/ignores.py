@@ -122,10 +122,8 @@ def _is_wanted(
     project: compose.Project, context: pathlib.Path, file: pathlib.Path, path: str
 ) -> bool:
     """True if a build may need a private file, so that excluding the file could break it."""
-    exceptions = {line.strip() for line in _read_lines(file)} & {
-        f"!{path}",
-        f"!/{path}",
-    }
+    lines = {line.strip() for line in _read_lines(file)}
+    exceptions = lines & {f"!{path}", f"!/{path}"}
     # Symfony and Vite read a committed .env, which `COPY . .` brings along.
     is_committed = path == ".env" and ask_git(context, "ls-files", "--", path)
     is_copied = dockerfiles.is_copied(project, context, path)

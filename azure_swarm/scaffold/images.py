@@ -12,6 +12,13 @@ from azure_swarm.scaffold import override
 from azure_swarm.scaffold.override import Entry
 
 
+def read_stage(project: compose.Project, name: str) -> dockerfiles.Stage:
+    """Return the stage that a service builds, or an empty stage based on its pulled image."""
+    build = dockerfiles.find_build(project, name)
+    pulled = dockerfiles.Stage(project.services[name].get("image", ""))
+    return dockerfiles.read_stage(build) if build else pulled
+
+
 def contains(
     project: compose.Project, name: str, path: pathlib.Path, target: str
 ) -> bool:
@@ -19,9 +26,8 @@ def contains(
     build = dockerfiles.find_build(project, name)
     if build is None:
         return False
-    ignore_file = dockerignore.find_file(
-        build.context, build.context / build.dockerfile
-    )
+    dockerfile = build.context / build.dockerfile
+    ignore_file = dockerignore.find_file(build.context, dockerfile)
     relative = os.path.relpath(path, build.context)
     if path != build.context and relative in dockerignore.Ignored(ignore_file):
         return False
@@ -97,10 +103,7 @@ def check_owner(
 
 def _find_user(project: compose.Project, name: str) -> str:
     """Return the user that a service runs as, or an empty string for root or if unknown."""
-    build = dockerfiles.find_build(project, name)
-    user = project.services[name].get("user") or (
-        build and dockerfiles.read_stage(build).user
-    )
+    user = project.services[name].get("user") or read_stage(project, name).user
     is_known = user and re.fullmatch(r"[\w.-]+(:[\w.-]+)?", user)
     return str(user) if is_known and user not in ("root", "0") else ""
 

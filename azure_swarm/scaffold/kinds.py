@@ -7,6 +7,7 @@ from typing import Any
 from azure_swarm import compose
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import names, roles
+from azure_swarm.scaffold import images
 
 TOOL = re.compile(
     r"mail(pit|hog|catcher|dev|trap)|smtp4dev|papercut|inbucket|adminer|phpmyadmin"
@@ -57,8 +58,7 @@ def suggest(project: compose.Project, name: str) -> Kind | None:
         return None
 
     build = dockerfiles.find_build(project, name)
-    pulled = dockerfiles.Stage(service.get("image", ""))
-    stage = dockerfiles.read_stage(build) if build else pulled
+    stage = images.read_stage(project, name)
     is_bare = _BARE_IMAGE.fullmatch(stage.base) and not service.get("ports")
     is_idle = is_bare and not command and not stage.command
     is_job = _JOB_NAME.fullmatch(name)
@@ -74,6 +74,5 @@ def suggest(project: compose.Project, name: str) -> Kind | None:
 
 def get_command(service: dict[str, Any]) -> str:
     """Return a service's entrypoint and command as one line."""
-    return " ".join(
-        [*(service.get("entrypoint") or ()), *(service.get("command") or ())]
-    )
+    words = [*(service.get("entrypoint") or ()), *(service.get("command") or ())]
+    return " ".join(words)

@@ -206,7 +206,7 @@ class _Rewrite:
 
     def _uncover_code(self) -> None:
         """Give code inside a volume an anonymous volume, which each task fills from its image."""
-        declared = dockerfiles.read_stage(self._build).volumes if self._build else ()
+        declared = images.read_stage(self._project, self._name).volumes
         kept = {*declared, *self._lines} - set(self._ephemeral)
         for mount in self._code:
             is_covered = any(mount.target.startswith(f"{outer}/") for outer in kept)

@@ -101,7 +101,6 @@ def test_each_uploads_folder_gets_a_volume_and_keeps_its_files_out_of_the_image(
 
     services = repo.adapt(
         {"web": {"image": "python", "command": "x", "volumes": ["./src:/srv"]}},
-        answer("code", ""),
     )
 
     assert list(list_mounts(services["web"])) == ["/srv/public/uploads", "/srv/storage"]

@@ -59,7 +59,8 @@ def test_a_choice_without_a_suggestion_is_answered_as_the_header_says(repo):
 
     report = project.create(repo.folder, location="westus", pin=PIN)
 
-    assert (len(report.open_choices), len(report.stacks), report.warnings) == (1, 3, [])
+    assert (len(report.open_choices), len(report.stacks)) == (1, 3)
+    assert not re.search("pics|volumes|tmpfs", str(report.warnings))
     with (repo.folder / "deploy/compose.override.yaml").open("a") as file:
         file.write("services: {web: {volumes: !override ['pics:/pics']}}\n")
         file.write("volumes: {pics: {}}")

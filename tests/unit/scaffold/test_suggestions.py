@@ -39,7 +39,7 @@ def test_the_suggested_volume_covers_the_uploads(repo, files, folder):
     ],
 )
 def test_a_doubtful_folder_needs_a_typed_answer(repo, mount, file):
-    repo.write({file: "x"})
+    repo.write({file: "x", "Dockerfile": "FROM x\nCOPY . /app"})
     written = {"web": {"build": ".", "volumes": [mount]}}
 
     repo.plan(written, choices.ask_nobody, {})
@@ -97,6 +97,23 @@ def test_a_volume_that_replaces_local_files_gets_a_warning(repo, ignored):
     assert repo.adapt_again().changes.data_folders == []
     advised = "services: {web: {volumes: ['./site:/www:ro']}}"
     assert len(repo.replace_override(advised)["web"].configs) == 1
+
+
+def test_source_files_beside_a_command_are_suggested_as_code(repo):
+    repo.write({"src/a.js": "x", "Dockerfile": "FROM node\nCMD node /src/a.js"})
+
+    services = repo.adapt({"web": {"build": ".", "volumes": ["./src:/src"]}})
+
+    assert services["web"].mounts == []
+
+
+def test_a_database_file_is_not_suggested_as_configuration(repo):
+    repo.write({"app.db": "x"})
+    web = {"build": ".", "volumes": ["./app.db:/app/app.db"]}
+
+    repo.plan({"web": web}, choices.ask_nobody, {})
+
+    assert repo.draft.changes.open_choices[0].endswith("There is no safe suggestion.")
 
 
 def test_data_in_a_large_file_stays_open_and_the_other_answers_are_stored(repo):
