@@ -23,6 +23,16 @@ _LEFTOVERS = (
 )
 _LEFTOVER = re.compile("|".join(map(fnmatch.translate, _LEFTOVERS)))
 _PLACEHOLDERS = (".gitignore", ".gitkeep", ".keep")
+_CODE_SUFFIX = re.compile(
+    r"\.(py|rb|php|pl|lua|r|sh|exs?|go|rs|java|kt|cs|[cm]?[jt]sx?|vue"
+    r"|wasm|[jw]ar|class|dll|html?|s?css|erb|ejs|hbs|twig|jsp)",
+    re.IGNORECASE,
+)
+
+
+def has_code_suffix(file: pathlib.Path) -> bool:
+    """True if a file is named like a program, a web page or a style sheet."""
+    return _CODE_SUFFIX.fullmatch(file.suffix) is not None
 
 
 def is_leftover(name: str) -> bool:

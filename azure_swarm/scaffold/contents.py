@@ -17,7 +17,6 @@ _DATA_NAME = re.compile(r"(.*[/_-])?(uploads?|media|storage|logs?|backups?)")
 _AMBIGUOUS_NAME = re.compile(r".*[/._-](data|db|sqlite3?)")
 _CONFIGURATION_PATH = re.compile(r"/etc/|/conf|/docker-entrypoint|/dashboards|/\.")
 _USUAL_DATA = ("data", "media", "storage", "uploads", "public/uploads")
-_CODE_SUFFIX = re.compile(r"\.(py|[jt]sx?|vue|rb|php|go|rs|java|kt|cs|ex|html|s?css)")
 
 
 class Content(enum.StrEnum):
@@ -190,4 +189,4 @@ def _is_covered(folder: pathlib.Path, known: set[pathlib.Path]) -> bool:
 
 def _has_code(folder: pathlib.Path) -> bool:
     files = local_folders.list_cloned_files(folder)
-    return any(_CODE_SUFFIX.fullmatch(file.suffix) for file in files)
+    return any(map(local_folders.has_code_suffix, files))

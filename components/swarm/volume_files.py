@@ -4,21 +4,15 @@ import contextlib
 import functools
 import glob
 import pathlib
-import re
 from collections.abc import Iterable
 
 from azure_swarm import compose
 from azure_swarm.components.registry import build_context
 from azure_swarm.components.swarm import build_sources
-from azure_swarm.compose import dockerfiles
+from azure_swarm.compose import dockerfiles, local_folders
 from azure_swarm.engine_api import Service
 
 _Path = pathlib.PurePosixPath
-_CODE_SUFFIX = re.compile(
-    r"\.(py|rb|php|pl|lua|r|sh|exs?|go|rs|[cm]?[jt]sx?|vue|wasm|[jw]ar|class|dll"
-    r"|html?|s?css|erb|ejs|hbs|twig|jsp)",
-    re.IGNORECASE,
-)
 _EXECUTABLE_HEADERS = (b"#!", b"\x7fELF")
 
 
@@ -129,7 +123,7 @@ class VolumeFiles:
 
 def _is_code(file: pathlib.Path) -> bool:
     """True for a program, a script, a web page or a style sheet."""
-    if _CODE_SUFFIX.fullmatch(file.suffix):
+    if local_folders.has_code_suffix(file):
         return True
     # Hashing the build context reports an unreadable file.
     with contextlib.suppress(OSError), file.open("rb") as stream:
