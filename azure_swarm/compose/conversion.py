@@ -11,6 +11,7 @@ from azure_swarm.compose import (
     engine_rules,
     errors,
     labels,
+    local_folders,
     model,
     published_ports,
     secret_texts,
@@ -294,7 +295,7 @@ def _make_build(project: model.Project, name: str) -> Build:
     }
     return Build(
         context=pathlib.Path(build["context"]),
-        dockerfile=build.get("dockerfile", "Dockerfile"),
+        dockerfile=local_folders.choose_dockerfile(build),
         args=args,
         target=build.get("target", ""),
         dockerfile_inline=build.get("dockerfile_inline", ""),

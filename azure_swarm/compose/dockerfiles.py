@@ -13,7 +13,7 @@ import shlex
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from azure_swarm.compose import conversion, model
+from azure_swarm.compose import conversion, local_folders, model
 
 _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?-([^}$]*))?\})")
 _FLAGS = re.compile(r"^(--\S+\s+)+")
@@ -88,7 +88,7 @@ def find_build(project: model.Project, name: str) -> conversion.Build | None:
         return None
     return conversion.Build(
         context=pathlib.Path(build["context"]),
-        dockerfile=build.get("dockerfile", "Dockerfile"),
+        dockerfile=local_folders.choose_dockerfile(build),
         args={key: value for key, value in build.get("args", {}).items() if value},
         target=build.get("target", ""),
         dockerfile_inline=build.get("dockerfile_inline", ""),
@@ -96,16 +96,19 @@ def find_build(project: model.Project, name: str) -> conversion.Build | None:
 
 
 def read_text(build: conversion.Build) -> str:
-    """Return the text of a build's Dockerfile, or raise an `OSError`."""
+    """Return the text of a build's Dockerfile, or an empty string if it is unreadable."""
     file = build.context / build.dockerfile
-    return build.dockerfile_inline or file.read_text("utf-8-sig", errors="replace")
+    try:
+        return build.dockerfile_inline or file.read_text("utf-8-sig", errors="replace")
+    except OSError:
+        return ""
 
 
 def read_stage(build: conversion.Build) -> Stage:
     """Return the stage that becomes a build's image."""
     try:
         return _find_stage(read_text(build), build)
-    except (OSError, ValueError, IndexError):
+    except (ValueError, IndexError):
         # The builder reports an invalid Dockerfile.
         return Stage(is_complete=False)
 
@@ -124,7 +127,7 @@ def is_copied(project: model.Project, context: pathlib.Path, path: str) -> bool:
 
 def list_sources(build: conversion.Build) -> Iterator[str]:
     """List the paths and patterns in the build context that any stage copies."""
-    with contextlib.suppress(OSError, ValueError, IndexError):
+    with contextlib.suppress(ValueError, IndexError):
         for keyword, arguments in _list_instructions(read_text(build)):
             if keyword in ("COPY", "ADD") and not re.search(
                 "--from=|<<|://", arguments
@@ -148,7 +151,7 @@ def move_sources(text: str, folder: str) -> str:
 
 
 def _find_stage(text: str, build: conversion.Build) -> Stage:
-    preamble = Stage()
+    preamble = Stage(is_complete=False)
     stage = preamble
     contexts = build.options.get("additional_contexts", ())
     stages = dict.fromkeys(contexts, Stage(is_complete=False)) | {"scratch": Stage()}

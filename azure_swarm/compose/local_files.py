@@ -66,7 +66,7 @@ def attach(
                 wanted = "a folder"
                 exists = os.path.isdir(context)
             else:
-                dockerfile = build.get("dockerfile", "Dockerfile")
+                dockerfile = local_folders.choose_dockerfile(build)
                 wanted = f"a folder with the file {dockerfile}"
                 exists = os.path.isfile(context / dockerfile)
             if not exists:

@@ -129,7 +129,7 @@ class Survey:
         self.contents |= {path: Content.DATA for path in folders if path not in known}
         if answer is None and (found or code in self.questions):
             self._leave_open(code, question, suggestion)
-        elif answer is None:
+        if answer is None:
             self.warnings.append(
                 f"Each release deletes the files that services write {place}. If a folder there "
                 "holds uploads or other data, mount a named volume at it in the override file."
@@ -166,7 +166,9 @@ def _seems_data(folder: pathlib.Path) -> bool:
 def _find_candidates(code: pathlib.Path, known: set[pathlib.Path]) -> set[pathlib.Path]:
     """Return the further folders of a source tree that have a usual name, or ignored files."""
     found = set(local_folders.list_ignored_folders(code))
-    for folder in [*map(code.joinpath, _USUAL_DATA), *code.glob("*/uploads")]:
+    cloned = {file.parent for file in local_folders.list_cloned_files(code)} - {code}
+    named = [folder for folder in cloned if folder.name in ("upload", "uploads")]
+    for folder in [*map(code.joinpath, _USUAL_DATA), *code.glob("*/uploads"), *named]:
         # To git, a blank line with CRLF matches every path that ends in a slash.
         is_ignored = ignores.ask_git(folder.parent, "check-ignore", f"{folder.name}/x")
         if is_ignored or (os.path.isdir(folder) and not _has_code(folder)):

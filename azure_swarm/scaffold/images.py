@@ -53,7 +53,7 @@ def add_copies(
     service = project.services[name]
     path = ("services", name, "build")
     build = dockerfiles.find_build(project, name)
-    if build and ("build" not in service or not _read_dockerfile(build)):
+    if build and ("build" not in service or not dockerfiles.read_text(build)):
         # The service that builds this image adds the folders, or is refused.
         return
 
@@ -94,7 +94,9 @@ def check_owner(
     """Warn if a new volume belongs to root, because Docker takes the owner from the image."""
     user = _find_user(project, name)
     build = dockerfiles.find_build(project, name)
-    if user and not (build and "chown" in _read_dockerfile(build) and folder.is_dir()):
+    if user and not (
+        build and "chown" in dockerfiles.read_text(build) and folder.is_dir()
+    ):
         yield (
             f"Service '{name}' runs as {user}, and may be unable to write to the volume at "
             f"{target}. The image must contain that folder with this owner."
@@ -106,11 +108,3 @@ def _find_user(project: compose.Project, name: str) -> str:
     user = project.services[name].get("user") or read_stage(project, name).user
     is_known = user and re.fullmatch(r"[\w.-]+(:[\w.-]+)?", user)
     return str(user) if is_known and user not in ("root", "0") else ""
-
-
-def _read_dockerfile(build: compose.Build) -> str:
-    """Return the text of a build's Dockerfile, or an empty string if it is missing."""
-    try:
-        return dockerfiles.read_text(build)
-    except OSError:
-        return ""

@@ -47,10 +47,11 @@ def adapt(
         rewrite = _Rewrite(project, name, survey, keys)
         blocked = list(filter(is_blocked, own))
         unchanged = open_files | {mount.path for mount in blocked}
-        own = [mount for mount in own if mount.path not in unchanged]
-        must_wait = any(is_pending(mount.path) for mount in own)
+        changed = [mount for mount in own if mount.path not in unchanged]
+        affected = [*changed, *filter(survey.list_data_inside, blocked)]
+        must_wait = any(is_pending(mount.path) for mount in affected)
         entries = adaptation.pending if must_wait else adaptation.entries
-        entries += rewrite.list_entries(own)
+        entries += rewrite.list_entries(changed, affected)
         adaptation.warnings += rewrite.warnings
         if blocked:
             adaptation.placeholders.append(rewrite.make_placeholder(blocked))
@@ -111,10 +112,11 @@ class _Rewrite:
         self._reasons: list[str] = []
         self.warnings: list[str] = []
 
-    def list_entries(self, mounts: list[Mount]) -> Iterator[Entry]:
-        """List the entries that replace the service's local mounts."""
-        for mount in mounts:
+    def list_entries(self, changed: list[Mount], outer: list[Mount]) -> Iterator[Entry]:
+        """List the entries that replace mounts, and keep the data folders in `outer` mounts."""
+        for mount in changed:
             self._replace(mount)
+        for mount in outer:
             for folder in self._survey.list_data_inside(mount):
                 if mount.locate(folder) not in self._volumes:
                     self._add_volume(mount, folder)

@@ -407,6 +407,32 @@ def test_proven_code_with_a_sign_of_data_waits_for_an_answer(repo):
     assert list_mounts(repo.enable_suggestions()["web"]) == {"/app/media": "app_media"}
 
 
+def test_a_shared_volume_is_suggested_for_both_services_beside_a_doubtful_folder(repo):
+    repo.write({"media/a.png": "a", "static/a.png": "a"})
+    nginx = {"image": "nginx", "volumes": ["./media:/media:ro", "./static:/static:ro"]}
+
+    repo.plan({"web": WEB, "nginx": nginx}, choices.ask_nobody, {})
+
+    assert re.findall(r"- \W?media:([\w/]+)", repo.override) == ["/app/media", "/media"]
+    with pytest.raises(compose.ComposeError, match="must not be a writable mount"):
+        repo.enable_suggestions()
+
+
+def test_a_folder_with_only_a_placeholder_is_suggested_at_any_depth(repo):
+    repo.write({"app/static/uploads/.gitkeep": "", "lib/tasks/.keep": ""})
+
+    services = repo.adapt({"web": WEB})
+
+    assert list(list_mounts(services["web"])) == ["/app/app/static/uploads"]
+
+
+def test_a_lowercase_dockerfile_is_read_as_docker_reads_it(repo):
+    (repo.folder / "Dockerfile").rename(repo.folder / "dockerfile")
+
+    assert repo.adapt({"web": WEB}, choices.ask_nobody)["web"].mounts == []
+    assert repo.model.builds["web"].dockerfile == "dockerfile"
+
+
 def test_a_wrong_data_folder_is_asked_for_again(repo):
     user = answer("/app/bills", "main.py", "bils", "no", "./bills/", "yes")
 
