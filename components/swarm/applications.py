@@ -9,7 +9,7 @@ import pulumi
 from azure_swarm import compose, defaults, sites
 from azure_swarm.arm import images
 from azure_swarm.components import inputs, options, validators
-from azure_swarm.components.host import plans
+from azure_swarm.components.host import plans, present
 from azure_swarm.components.swarm import (
     addresses,
     compose_stack,
@@ -66,7 +66,10 @@ class Applications:
         return paths
 
     def collect_mounts(self, swarm: str, *, copies_images: bool) -> dict[str, Any]:
-        """Return the mounts by service name, for the `mounts` input of `SwarmCluster`."""
+        """Return the mounts by service name, for the `mounts` input of `SwarmCluster`.
+
+        The result depends on the previous state.
+        """
         update = release_record.Update(
             release_record.read_record(swarm), requests.read()
         )
@@ -76,6 +79,10 @@ class Applications:
                 partial = postgres_images.extract(
                     model, key, update, copies_images=copies_images
                 )
+                if not present.list_specs(spec["Name"]):
+                    # A new service may be a renamed service whose files are at these paths.
+                    paths = model.image_volumes.by_service.get(key, ())
+                    partial = mounts.add_image_volumes(partial, paths)
                 by_service[spec["Name"]] = secret_values.hide(partial, model.outputs)
         return by_service
 

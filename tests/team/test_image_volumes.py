@@ -42,6 +42,15 @@ def test_the_rows_survive_a_release_and_a_new_host_from_another_machine(fast_lab
     assert "not checked" not in release
 
 
+def test_a_rename_with_more_replicas_does_not_leave_the_rows_behind(fast_lab):
+    story = _start(fast_lab)
+
+    refusal = story.refuse(db=None, store=_make_database(deploy={"replicas": 3}))
+    story.up(store=_make_database(deploy={"replicas": 3} | _EPHEMERAL))
+
+    assert f"has files at {PGDATA}" in refusal
+
+
 def test_a_running_service_is_only_warned_until_an_update_would_discard_its_files(
     fast_lab,
 ):
