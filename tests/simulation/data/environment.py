@@ -108,7 +108,6 @@ class Environment(environment.Environment):
         before = self.deployed
         self.ups += 1
         self.world.volumes.begin(self.plan)
-        self.pulumi.errors = []
         self.code = super().up()
         self.errors = [error.message for error in self.pulumi.errors]
         self.outcomes["updates"] += 1
@@ -152,13 +151,13 @@ class Environment(environment.Environment):
                 self.pulumi.errors = [pulumi_cli.Error(recording.ROOT, str(error))]
                 raise
 
-        self.pulumi.errors = []
         code = self._run(name, run)
         self.outcomes[f"successful {name}"] += code == 0
         return code
 
     def _run(self, name: str, command: Callable[..., int]) -> int:
         """Run a command, and check that it has changed nothing if it was refused."""
+        self.pulumi.errors = []
         # An outage during the command may cause both a refusal and changes.
         if name == "refresh" or self.world.armed or self.world.timers or self.kill_at:
             return self._run_guarded(name, command)

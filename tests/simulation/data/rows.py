@@ -244,7 +244,7 @@ class Ledger(memory_volumes.Volumes):
         self._seen.add(name)
         site.copy_code(container)
         self.problems += self._check_reader(machine.name, container, last)
-        self.problems += self._check_paths(container)
+        self.problems += self._check_paths(container, last)
         self.problems += self._check_writers()
         self._remember(machine.name, container)
 
@@ -252,13 +252,16 @@ class Ledger(memory_volumes.Volumes):
         """Check what all running tasks see."""
         for host, container in self.list_running():
             yield from self._check_reader(host, container, self.last_row)
-            yield from self._check_paths(container)
+            yield from self._check_paths(container, self.last_row)
 
-    def _check_paths(self, container: Container) -> Iterator[str]:
+    def _check_paths(self, container: Container, last: int) -> Iterator[str]:
         """Check that a task sees the rows that other sources have had at its paths."""
         mounts = {mount.target: mount for mount in container.mounts}
         for target, number, row in self._list_expected(container):
             mount = mounts.get(target)
+            # Another replica, which already has a new mount, wrote the row in the same moment.
+            if number > last:
+                continue
             if mount and (mount.source == row.volume or number in mount.folder.rows):
                 continue
             kind = "an anonymous volume" if row.owner else "its earlier source"
