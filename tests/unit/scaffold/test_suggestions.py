@@ -31,7 +31,7 @@ def test_the_suggested_volume_covers_the_uploads(repo, files, folder):
 @pytest.mark.parametrize(
     ("mount", "file"),
     [
-        ("./views:/app/views", "views/a.ejs"),
+        ("./views:/app/views", "views/a.njk"),
         ("./sql:/flyway/sql", "sql/V1.sql"),
         ("./changelog:/liquibase/changelog", "changelog/1.xml"),
         ("./db:/app/db", "db/schema.rb"),
