@@ -2,10 +2,11 @@
 
 import dataclasses
 import datetime
+import hashlib
 import os
 import pathlib
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 
 @dataclasses.dataclass(frozen=True)
@@ -18,6 +19,8 @@ class Origin:
     dirty: bool = False
     """Whether the checkout had uncommitted changes."""
     person: str = ""
+    files: Mapping[str, str] = dataclasses.field(default_factory=dict, compare=False)
+    """The result of `hash_files` for an application's compose files; empty before 0.4.0."""
 
     @property
     def title(self) -> str:
@@ -48,7 +51,33 @@ def read_application(paths: Sequence[pathlib.Path]) -> Origin:
     return Origin(
         commit=_ask_git(folder, "rev-parse", "HEAD"),
         dirty=any(map(_has_changes, [folder, *outside])),
+        files=hash_files(pathlib.Path.cwd(), others),
     )
+
+
+def hash_files(project: pathlib.Path, paths: Iterable[pathlib.Path]) -> dict[str, str]:
+    """Hash the files among these paths, by their path relative to the project's folder."""
+    hashes = {}
+    for path in filter(pathlib.Path.is_file, paths):
+        # Git may check out a file with either line ending.
+        content = path.read_bytes().replace(b"\r\n", b"\n")
+        hashes[os.path.relpath(path, project)] = hashlib.sha256(content).hexdigest()[
+            :16
+        ]
+    return hashes
+
+
+def matches_commit(commit: str, file: pathlib.Path) -> bool:
+    """True if git has a commit, and a file has the same content there as in the checkout."""
+    recorded = _ask_git(file.parent, "rev-parse", "--verify", f"{commit}:./{file.name}")
+    return bool(recorded) and recorded == _ask_git(
+        file.parent, "hash-object", "--", file.name
+    )
+
+
+def contains_commit(folder: pathlib.Path, commit: str) -> bool:
+    """True if git proves that a commit is in the history of the checkout."""
+    return bool(commit) and _ask_git(folder, "merge-base", "HEAD", commit) == commit
 
 
 def _has_changes(path: pathlib.Path) -> bool:
@@ -62,7 +91,7 @@ def is_commit_missing(folder: pathlib.Path, commit: str) -> bool:
 
     False if git cannot tell: outside a repository, or in a shallow clone.
     """
-    if not commit or _ask_git(folder, "merge-base", "HEAD", commit) == commit:
+    if not commit or contains_commit(folder, commit):
         return False
     return _ask_git(folder, "rev-parse", "--is-shallow-repository") == "false"
 

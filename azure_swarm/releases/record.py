@@ -2,7 +2,9 @@
 
 import dataclasses
 from collections.abc import Mapping, Sequence
+from typing import TypeVar
 
+from azure_swarm import hints
 from azure_swarm.releases import baselines, origins, versions
 
 Services = Mapping[str, versions.Version]
@@ -13,6 +15,7 @@ Origins = Mapping[str, origins.Origin]
 BUILT_IN = ("monitoring", "sites")
 """These applications belong to the version of azure-swarm, and are in no release."""
 _KEPT = 30
+_T = TypeVar("_T")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -54,6 +57,16 @@ class Hold:
     target: versions.Version
     rejected: Sequence[versions.Version]
     """The versions that were rolled back."""
+    is_suspended: bool = False
+    """Whether the service is a one-off job, which does not run while it is held."""
+
+    @property
+    def replaces_image(self) -> bool:
+        """True if the rollback restored another image, and not only values."""
+        image = self.target.image
+        return not all(
+            versions.is_same_image(image, one.image) for one in self.rejected
+        )
 
     def applies_to(self, wanted: versions.Version) -> bool:
         """True if the project's files would deploy a version that was rolled back.
@@ -100,9 +113,11 @@ class Promotion:
     """The values of the setting `imageDigests` that are older than this promotion."""
     is_complete: bool = False
     """Whether every service was deployed successfully."""
-    is_detached: bool = False
-    """Whether the other stack has another passphrase, so that updates cannot read it."""
+    is_detached: bool = True
+    """Tells 0.3.0 not to read the other stack either."""
     applications: Origins = dataclasses.field(default_factory=dict)
+    sources: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """The `Version.source` of each digest. Promotions of 0.3.0 do not have it."""
 
 
 @dataclasses.dataclass
@@ -114,7 +129,7 @@ class Record:
     services: dict[str, versions.Version] = dataclasses.field(default_factory=dict)
     """The versions that the last successful update or rollback has set."""
     unreleased: dict[str, versions.Version] = dataclasses.field(default_factory=dict)
-    """The versions that have succeeded since then, in updates that failed as a whole."""
+    """The versions that have succeeded since then, in updates that made no release."""
     failed: list[str] = dataclasses.field(default_factory=list)
     """The services that the last update failed to deploy."""
     rolled_back: dict[str, int] = dataclasses.field(default_factory=dict)
@@ -175,6 +190,21 @@ class Record:
             if release and not list_changed(release.services, expected):
                 return release
         return None
+
+    def suggest_deployment(self, commands: hints.Hints) -> str:
+        """Return the command that deploys a complete release after a failure."""
+        if self.promotion and not self.promotion.is_complete:
+            return commands.promote(self.promotion.stack)
+        return commands.make("up")
+
+    def list_unreleased(self) -> list[str]:
+        """List the services whose unreleased image has outlasted its update's failure."""
+        return [
+            name
+            for name, version in sorted(self.unreleased.items())
+            if not self.failed
+            and version.image != self.services.get(name, versions.Version("")).image
+        ]
 
     def list_working(self, name: str) -> list[versions.Version]:
         """List the last successful version of a service, and then its released version."""
@@ -245,10 +275,14 @@ class Record:
         running: versions.Version,
         release: Release,
         also_rejected: Sequence[versions.Version] = (),
+        *,
+        is_suspended: bool = False,
     ) -> None:
         """Record a service's rollback to a release, so that later updates do not undo it."""
         target = release.services[name]
-        candidates = [running, self.services.get(name, running), *also_rejected]
+        is_unfinished = self.promotion is not None and not self.promotion.is_complete
+        attempted = dataclasses.replace(running, is_retriable=is_unfinished)
+        candidates = [attempted, self.services.get(name, attempted), *also_rejected]
         if earlier := self.holds.pop(name, None):
             # Going forward again does not reject the release that ran in between.
             if earlier.release < release.number:
@@ -262,7 +296,7 @@ class Record:
             if version not in rejected and version.differs_from(target):
                 rejected.append(version)
         if rejected:
-            self.holds[name] = Hold(release.number, target, rejected)
+            self.holds[name] = Hold(release.number, target, rejected, is_suspended)
         self.services[name] = running.roll_back(target)
         self.unreleased.pop(name, None)
 
@@ -272,8 +306,8 @@ def get_application(service: str) -> str:
     return service.partition("_")[0]
 
 
-def select(services: Services, application: str) -> dict[str, versions.Version]:
-    """Return the services of one application."""
+def select(services: Mapping[str, _T], application: str) -> dict[str, _T]:
+    """Return the entries for the services of one application."""
     names = [name for name in services if get_application(name) == application]
     return {name: services[name] for name in names}
 

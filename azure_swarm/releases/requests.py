@@ -29,7 +29,7 @@ class Request:
     cluster: str = ""
     """The cluster that `promotion` or `application` applies to, if the stack has several."""
     source_outputs: Mapping[str, Any] = dataclasses.field(default_factory=dict)
-    """The decrypted outputs that give a detached promotion access to the other registry."""
+    """The decrypted outputs that give `promotion` access to the other registry."""
     application: str = ""
     """The only application to deploy; empty to deploy the whole stack."""
 

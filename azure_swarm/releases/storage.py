@@ -97,9 +97,8 @@ def decode(outputs: Mapping[str, Any]) -> record.Record:
         release["applications"] = _make_origins(release)
     for name, hold in data["holds"].items():
         rejected = [known[key] for key in hold["rejected"]]
-        data["holds"][name] = record.Hold(
-            hold["release"], known[hold["target"]], rejected
-        )
+        hold |= {"target": known[hold["target"]], "rejected": rejected}
+        data["holds"][name] = make(record.Hold, hold)
     data["releases"] = [make(record.Release, release) for release in data["releases"]]
     if data["promotion"]:
         data["promotion"] = make_promotion(data["promotion"])

@@ -55,13 +55,26 @@ class Version:
     source: str = ""
     """The origin of the image: a build's content hash, a promoted digest, or a tag.
 
-    If the build context has files that are not source code, the hash of the source code
-    alone follows after a space.
+    If the build context has files that are not source code, or the image is promoted, the hash
+    of the source code alone follows after a space.
     """
     hashes: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The hash of every part."""
     values: Parts = dataclasses.field(default_factory=dict, repr=False)
     """The parts that a rollback can restore. Parts with secret values are left out."""
+    is_retriable: bool = False
+    """Whether a hold rejects this version only until the next promotion."""
+
+    @property
+    def digest(self) -> str:
+        """The digest of the image; empty if only its tag is known."""
+        return self.image.partition("@")[2]
+
+    @property
+    def code(self) -> str:
+        """The hash of the image's source code, or its tag; empty if only its digest is known."""
+        last = self.source.rpartition(" ")[2]
+        return "" if last.startswith("sha256:") else last
 
     def is_same(self, other: "Version") -> bool:
         """True if two versions have the same image, and no recorded spec field differs."""
@@ -73,9 +86,8 @@ class Version:
 
     def has_source(self, source: str) -> bool:
         """True if this version's image came from the given build hash, tag or digest."""
-        digest = self.image.partition("@")[2]
         tag = self.source.partition("@")[0]
-        known = {*self.source.split(), tag, digest, f"{tag}@{digest}"}
+        known = {*self.source.split(), tag, self.digest, f"{tag}@{self.digest}"}
         return not known.isdisjoint(source.split())
 
     def has_content(self, source: str) -> bool:
@@ -109,12 +121,14 @@ class Version:
             if self.can_restore(part) and other.can_restore(part)
         }
 
-    def roll_back(self, target: "Version") -> "Version":
+    def roll_back(self, target: "Version", parts: Parts | None = None) -> "Version":
         """Return the version that results from rolling this version back to a target.
 
-        Spec fields that cannot be restored, such as mounts, keep their current values.
+        Spec fields that cannot be restored, such as mounts, keep their current values. If
+        `parts` is given, only those fields are restored.
         """
-        parts = target.list_restorable(self)
+        if parts is None:
+            parts = target.list_restorable(self)
         hashes = {part: target.hashes.get(part) for part in parts}
         return dataclasses.replace(
             target,

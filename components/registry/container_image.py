@@ -116,6 +116,8 @@ class ContainerImage(pulumi.ComponentResource):
         name: str,
         args: ContainerImageArgs,
         opts: pulumi.ResourceOptions | None = None,
+        *,
+        not_source: Collection[str] = (),
     ) -> None:
         dockerfile, options = _prepare_build(name, args)
         context = pathlib.Path(args["context"])
@@ -123,6 +125,10 @@ class ContainerImage(pulumi.ComponentResource):
         facts = {"content": content}
         super().__init__(_TYPE, name, facts, opts)
         self.content_hash = content
+        # A rollback holds until this changes; see `Version.source`.
+        self.source = content
+        if not_source:
+            self.source += f" {_hash_content(args, dockerfile, options, not_source)}"
 
         log = _FILES / f"{name}.log"
         _FILES.mkdir(exist_ok=True)
@@ -195,16 +201,12 @@ class ContainerImage(pulumi.ComponentResource):
         path = f"/{repository}@"
         self.reference = pulumi.Output.concat(registry.server, path, self.digest)
         # These outputs do not wait for the build, so they are stored even if it fails.
-        self.register_outputs(facts)
+        self.register_outputs({**facts, "source": self.source})
 
 
-def hash_content(
-    name: str,
-    args: ContainerImageArgs,
-    skipped: Collection[str] = (),
-) -> str:
-    """Return the `content_hash` that an image would have without the `skipped` paths."""
-    return _hash_content(args, *_prepare_build(name, args), skipped)
+def hash_content(name: str, args: ContainerImageArgs) -> str:
+    """Return the `content_hash` that an image would have, without declaring it."""
+    return _hash_content(args, *_prepare_build(name, args))
 
 
 def find_pushed_digest(name: str, content_hash: str) -> str:

@@ -12,27 +12,25 @@ from azure_swarm.components.swarm import env_values
 _SHOWN_PATHS = 3
 
 
-def identify(
-    image: container_image.ContainerImage,
+def declare(
+    name: str,
     args: container_image.ContainerImageArgs,
+    opts: pulumi.ResourceOptions,
     compose_files: Sequence[pathlib.Path],
-) -> str:
-    """Return the hashes of an image's whole build context and of its source code alone.
+) -> container_image.ContainerImage:
+    """Declare a build whose `source` has the hashes of its context and of its source code alone.
 
     Untracked files, compose files and stack files are not source code: they change in
     deployments that do not fix a bad release. Without such files, there is only one hash. On
     Azure, warn about untracked files, which make the image depend on this machine.
     """
-    name = image.pulumi_resource_name
     context = pathlib.Path(args["context"]).resolve()
     untracked = build_context.list_untracked(context, context / args["dockerfile"])
+    skipped = {*untracked, *list_settings(context, compose_files)}
+    image = container_image.ContainerImage(name, args, opts, not_source=skipped)
     if untracked and env_values.is_deploying_to_azure():
         _warn(image, untracked)
-
-    skipped = {*untracked, *list_settings(context, compose_files)}
-    if not skipped:
-        return image.content_hash
-    return f"{image.content_hash} {container_image.hash_content(name, args, skipped)}"
+    return image
 
 
 def list_settings(context: pathlib.Path, files: Sequence[pathlib.Path]) -> set[str]:

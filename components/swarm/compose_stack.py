@@ -5,7 +5,7 @@ import functools
 import graphlib
 import itertools
 import pathlib
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Annotated, Any, NotRequired, TypedDict
 
 import pulumi
@@ -16,6 +16,7 @@ from azure_swarm.components.host import present
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import (
     env_values,
+    held_services,
     hidden_code,
     image_volumes,
     missing_files,
@@ -30,7 +31,7 @@ from azure_swarm.components.swarm import (
     upgrades,
     volume_names,
 )
-from azure_swarm.compose import data_folders, env_sources, secret_texts
+from azure_swarm.compose import data_folders, env_sources
 from azure_swarm.engine_api import ApiObject, Service, comparison, disk
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
@@ -396,7 +397,6 @@ class ComposeStack(pulumi.ComponentResource):
             pulumi.info(image_volumes.describe_unchecked(unchecked), self)
 
         self._images = service_images.ServiceImages(self, args)
-        self._guard = hidden_code.Guard(self, model, update, self._images)
         networks = args.get("networks", {})
         self.ids = {f"net:{key}": network_id for key, network_id in networks.items()}
         self.object_names = {}
@@ -405,6 +405,16 @@ class ComposeStack(pulumi.ComponentResource):
             self.object_names |= stack.object_names
         if update.request.application:
             self._use_running_objects()
+
+        for spec in model.configs.values():
+            update.config_inputs[f"config:{spec['Name']}"] = {
+                "name": spec["Name"],
+                "data": spec["Data"],
+                "labels": dict(spec["Labels"]),
+                "templating": spec.get("Templating"),
+            }
+        self._decisions = held_services.decide(model, update, self._images)
+        self._guard = hidden_code.Guard(self, model, update, self._decisions)
 
         on_managers = self._cluster.make_options(self, self._cluster.managers)
         for key, spec in model.networks.items():
@@ -419,13 +429,7 @@ class ComposeStack(pulumi.ComponentResource):
             self.ids[f"net:{spec['Name']}"] = network.network_id
 
         for key, spec in model.configs.items():
-            written = {
-                "name": spec["Name"],
-                "data": spec["Data"],
-                "labels": dict(spec["Labels"]),
-                "templating": spec.get("Templating"),
-            }
-            self._add_config(self._make_name(key), f"config:{spec['Name']}", written)
+            self._add_config(self._make_name(key), f"config:{spec['Name']}")
 
         for key, spec in model.secrets.items():
             value = given.get(key)
@@ -544,21 +548,13 @@ class ComposeStack(pulumi.ComponentResource):
         name = self._make_name(service)
         written = self._args["model"].services[service]
         update = self._cluster.update
-        secret_parts = versions.list_secret_parts(
-            written,
-            update.config_inputs,
-            secret_texts.is_secret,
-        )
-        if update.external_configs:
-            # The state does not show which of those configs contain secret values.
-            for version in update.record.list_working(written["Name"]):
-                secret_parts |= version.hashes.keys() - version.values.keys()
-        wanted = self._images.declare(service)
-        held, hold = self._apply_hold(written, wanted.source, secret_parts)
-        if held is not written:
-            # Restored commands and configs are declared before any tag is resolved.
-            wanted = dataclasses.replace(wanted, follows_tag=False)
-        spec = engine_names.replace_references(held, self.ids, self.object_names)
+        decision = self._decisions[service]
+        wanted, hold = decision.wanted, decision.hold
+        if decision.parts:
+            written = versions.replace_parts(
+                written, decision.parts, self._restore_config
+            )
+        spec = engine_names.replace_references(written, self.ids, self.object_names)
         container = spec["TaskTemplate"]["ContainerSpec"]
         view = Service(spec)
 
@@ -583,8 +579,9 @@ class ComposeStack(pulumi.ComponentResource):
             container["Sysctls"] = {**comparison.KEEPALIVE, **own}
 
         container["Image"], login, is_held = self._images.choose(service, wanted, hold)
-        if recorded := update.record.holds.get(spec["Name"]):
-            is_held.apply(functools.partial(self._report_hold, spec["Name"], recorded))
+        if reported := hold or update.record.holds.get(spec["Name"]):
+            subject = (self, update.record, spec["Name"], reported)
+            is_held.apply(functools.partial(held_services.report, *subject))
         self.images[service] = pulumi.Output.from_input(container["Image"])
         if wanted.is_private and versions.PINNED_DIGEST in view.environment:
             index = container["Env"].index(versions.PINNED_DIGEST)
@@ -606,58 +603,22 @@ class ComposeStack(pulumi.ComponentResource):
         depends_on = self._guard.delay(depends_on)
         on_swarm = self._cluster.make_options(self, depends_on)
         hidden, options = self._hide_secrets(args, on_swarm)
+        if hold and hold.is_suspended:
+            suspend = functools.partial(held_services.suspend, spec["Mode"])
+            hidden["spec"]["Mode"] = is_held.apply(suspend)
         self.services[service] = sdk.Service(name, hidden, options)
         if record.get_application(spec["Name"]) not in record.BUILT_IN:
             update.services[spec["Name"]] = release_record.DeclaredService(
                 resource=self.services[service],
                 image=wanted.image,
                 source=wanted.actual_source,
-                secret_parts=secret_parts,
+                secret_parts=decision.secret_parts,
+                is_kept=bool(self._images.find_kept(service)),
+                hold=hold,
                 is_held=is_held,
             )
 
-    def _apply_hold(
-        self,
-        spec: ApiObject,
-        source: str,
-        secret_parts: Collection[str],
-    ) -> tuple[ApiObject, record.Hold | None]:
-        """Apply a rollback that is still in effect to a service spec.
-
-        Return the spec and the rollback's record, or the unchanged spec and None.
-        """
-        update = self._cluster.update
-        hold = update.record.holds.get(spec["Name"])
-        if hold is None:
-            return spec, None
-        wanted = versions.make_version(spec, update.config_inputs, secret_parts)
-        wanted = dataclasses.replace(wanted, source=source)
-        if not hold.applies_to(wanted) and not update.keeps_images:
-            return spec, None
-
-        parts = hold.list_parts(wanted)
-        if not parts:
-            return spec, hold
-        application = record.get_application(spec["Name"])
-        identify = functools.partial(self._restore_config, application)
-        return versions.replace_parts(spec, parts, identify), hold
-
-    def _report_hold(self, name: str, hold: record.Hold, is_held: bool) -> None:
-        """Warn that the rollback of a service continues, or that it ends."""
-        if not is_held:
-            reason = "because its source has changed"
-            pulumi.warn(f"The rollback of service '{name}' ends, {reason}.", self)
-            return
-        command = env_values.make_hints().make("rollback", LIFT=True, SERVICE=name)
-        pulumi.warn(
-            f"Service '{name}' stays rolled back to release {hold.release} until its "
-            f"source changes. To deploy it anyway, first run '{command}'.",
-            self,
-        )
-
-    def _restore_config(
-        self, application: str, content: Mapping[str, Any]
-    ) -> dict[str, str]:
+    def _restore_config(self, content: Mapping[str, Any]) -> dict[str, str]:
         """Return a reference to a swarm config with this content, declaring it if necessary."""
         for reference, declared in self._cluster.update.config_inputs.items():
             if reference in self.ids and versions.select_content(declared) == content:
@@ -665,13 +626,16 @@ class ComposeStack(pulumi.ComponentResource):
         else:
             name = record_storage.make_config_name(self._name, content)
             reference = f"config:{name}"
-            labels = {engine_names.STACK_LABEL: application}
-            self._add_config(name, reference, {**content, "labels": labels})
+            labels = {engine_names.STACK_LABEL: self._args["model"].name}
+            self._cluster.update.config_inputs[reference] = {
+                **content,
+                "labels": labels,
+            }
+            self._add_config(name, reference)
         return {"ConfigID": reference, "ConfigName": content["name"]}
 
-    def _add_config(
-        self, name: str, reference: str, written: Mapping[str, Any]
-    ) -> None:
+    def _add_config(self, name: str, reference: str) -> None:
+        written = self._cluster.update.config_inputs[reference]
         data = secret_values.fill_data(
             str(written["data"]), self._args["model"].outputs
         )
@@ -681,7 +645,6 @@ class ComposeStack(pulumi.ComponentResource):
         self.ids[reference] = config.config_id
         self.object_names[reference] = config.object_name
         self._cluster.update.configs.append(config)
-        self._cluster.update.config_inputs[reference] = written
 
 
 def _without_name(spec: Mapping[str, Any]) -> dict[str, Any]:

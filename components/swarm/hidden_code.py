@@ -11,10 +11,15 @@ import pulumi
 
 from azure_swarm import compose, failures
 from azure_swarm.components import inputs, last_update
-from azure_swarm.components.swarm import release_record, service_images, volume_files
+from azure_swarm.components.swarm import (
+    held_services,
+    release_record,
+    service_images,
+    volume_files,
+)
 from azure_swarm.engine_api import Service, homes, mounts
 from azure_swarm.providers.swarm import sdk
-from azure_swarm.releases import origins, versions
+from azure_swarm.releases import origins
 
 OUTPUT = "firstFiles"
 """The output of a `ComposeStack` that stores `Guard.record`."""
@@ -40,17 +45,18 @@ class Guard:
         stack: pulumi.Resource,
         model: compose.StackSpec,
         update: release_record.Update,
-        images: service_images.ServiceImages,
+        decisions: Mapping[str, held_services.Decision],
     ) -> None:
         self._stack = stack
         self._model = model
         self._update = update
+        self._held = {key for key in decisions if decisions[key].hold}
         previous = last_update.find(_STACK, stack.pulumi_resource_name)
         self.record = _mark_filled(previous.get(OUTPUT, {}))
         """By volume. An entry outlives its service, as the volume does."""
         self._pending: list[pulumi.Output[None]] = []
         refusals = [
-            self._check(key, path, images.declare(key))
+            self._check(key, path, decisions[key].wanted)
             for key, path in model.image_volumes.named
             if model.built_by.get(key, key) in model.builds
         ]
@@ -145,7 +151,8 @@ class Guard:
     def _is_from_checkout(self, wanted: service_images.Wanted) -> bool:
         """True if an image is built from this checkout, or promoted from the same commit."""
         promotion = self._update.record.promotion
-        if promotion is None or wanted.source not in promotion.digests.values():
+        digest = wanted.source.partition(" ")[0]
+        if promotion is None or digest not in promotion.digests.values():
             return wanted.is_reusable
         built = promotion.applications.get(self._model.name)
         own = origins.read_application(self._update.sources[self._model.name])
@@ -157,11 +164,9 @@ class Guard:
         """True unless a service keeps its image, or gets another build of the same source."""
         stored = self._update.record
         name = self._model.services[key]["Name"]
-        hold = stored.holds.get(name)
-        is_held = hold and hold.applies_to(versions.Version("", wanted.source))
-        if is_held or self._update.keeps_images:
+        if key in self._held or self._update.keeps_images:
             return False
-        digest = wanted.pushed_digest or wanted.source
+        digest = wanted.pushed_digest or wanted.source.partition(" ")[0]
         if self._get_deployed(key).image.endswith(f"@{digest}"):
             return False
         working = stored.list_working(name)

@@ -27,7 +27,7 @@ def choose(
     if source and source.name != stack_images.make_title(promotion.stack):
         update.record.promotion = None
         return source, digests
-    source = source or _open_source(promotion, update.request)
+    source = _open_source(promotion, update.request, source)
 
     chosen = dict(promotion.digests)
     for service, digest in digests.items():
@@ -41,12 +41,7 @@ def choose(
                 f"Remove {wording.spell('the setting')}."
             )
 
-    if update.request.promotion:
-        # The other stack may run a newer release by now, but its registry has both.
-        images = pulumi.Output.all(source.images, promotion.digests)
-        promoted = images.apply(lambda known: _replace_digests(*known))
-        source = dataclasses.replace(source, images=promoted)
-    elif not promotion.is_complete:
+    if not update.request.promotion and not promotion.is_complete:
         commands = env_values.make_hints()
         pulumi.warn(
             "The last promotion or 'up --build' did not finish, so services keep their "
@@ -64,20 +59,10 @@ def choose(
 def _open_source(
     promotion: record.Promotion,
     request: requests.Request,
+    configured: copied_image.ImageSource | None,
 ) -> copied_image.ImageSource:
-    if not promotion.is_detached:
-        return stack_images.read_images(promotion.stack)
-    # Only `promote` passes the outputs. Later updates use this stack's own copies.
-    outputs = request.source_outputs or {"images": dict.fromkeys(promotion.digests, "")}
-    title = f"the promoted release {promotion.release} of stack {promotion.stack}"
-    return stack_images.use_outputs(title, outputs)
-
-
-def _replace_digests(
-    images: Mapping[str, str],
-    digests: Mapping[str, str],
-) -> dict[str, str]:
-    replaced = dict(images)
-    for service in images.keys() & digests.keys():
-        replaced[service] = f"{images[service].partition('@')[0]}@{digests[service]}"
-    return replaced
+    """Return the promoted images. Only `promote` gets them; later updates use their copies."""
+    outputs = request.source_outputs if request.promotion else {}
+    if configured:
+        return dataclasses.replace(configured, images=outputs.get("images", {}))
+    return stack_images.use_outputs(stack_images.make_title(promotion.stack), outputs)

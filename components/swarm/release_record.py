@@ -12,8 +12,17 @@ import pulumi
 import azure_swarm
 from azure_swarm import compose, failures, plugins
 from azure_swarm.components import inputs, last_update
+from azure_swarm.components.swarm import env_values
 from azure_swarm.providers.swarm import sdk
-from azure_swarm.releases import baselines, origins, record, requests, storage, versions
+from azure_swarm.releases import (
+    baselines,
+    holds,
+    origins,
+    record,
+    requests,
+    storage,
+    versions,
+)
 
 # In `Update`, a field hides the name of the module.
 _Promotion = record.Promotion
@@ -29,7 +38,11 @@ class DeclaredService:
     source: pulumi.Input[str]
     """The source of that image."""
     secret_parts: Collection[str]
+    is_kept: bool
+    """Whether the service keeps its running image, whatever the checkout asks for."""
+    hold: record.Hold | None
     is_held: pulumi.Output[bool]
+    """False if there is no hold, or if a moved tag ends it."""
 
 
 @dataclasses.dataclass
@@ -130,6 +143,7 @@ def begin_update(swarm: str) -> Update:
     ended = stored.promotion if request.build else None
     if request.promotion or request.build:
         stored.promotion = request.promotion
+        holds.allow_retry(stored)
 
     update = Update(stored, request, ended)
     if not request.application:
@@ -271,22 +285,54 @@ class ReleaseRecord(pulumi.ComponentResource):
         self, deployed: record.Services, checkouts: record.Origins
     ) -> None:
         stored = self._update.record
-        undeclared = stored.services.keys() - {*stored.declared}
-        kept = undeclared.union(self._list_skipped(stored.services))
-        services = {name: stored.services[name] for name in sorted(kept)} | dict(
-            deployed
-        )
-        for name in deployed:
-            if await self._update.services[name].is_held.future() is False:
+        unfinished = self._list_unfinished(deployed)
+        unreleased = {
+            name: version
+            for application in unfinished
+            for name, version in record.select(deployed, application).items()
+        }
+        kept = stored.services.keys() - {*stored.declared}
+        kept.update(self._list_skipped(stored.services))
+        for application in unfinished:
+            kept.update(record.select(stored.services, application))
+        services = {name: stored.services[name] for name in sorted(kept)}
+        for name, service in self._update.services.items():
+            if name not in unreleased:
+                services[name] = deployed[name]
                 stored.holds.pop(name, None)
+                if service.hold and await service.is_held.future():
+                    stored.holds[name] = service.hold
 
         applications = _choose_origins(self._update, services, checkouts)
         origin = _make_origin(self._update, self._checkout, applications)
+        declared = kept.intersection(stored.declared).union(deployed)
         stored.add(origin, services, applications, self._update.request.application)
-        stored.declared = sorted([*deployed, *self._list_skipped(stored.declared)])
+        stored.unreleased |= unreleased
+        stored.declared = sorted(declared)
         stored.platform = self._platform
         if promotion := self._update.request.promotion:
             stored.promotion = dataclasses.replace(promotion, is_complete=True)
+
+    def _list_unfinished(self, deployed: record.Services) -> set[str]:
+        """List and report the applications in which this update has kept an unreleased image."""
+        stored = self._update.record
+        names = []
+        for name, version in deployed.items():
+            service = self._update.services[name]
+            released = (
+                service.hold.target if service.hold else stored.services.get(name)
+            )
+            # A new service is expected to have the tag of the compose files.
+            expected = released.image if released else version.source
+            if service.is_kept and not versions.is_same_image(expected, version.image):
+                names.append(name)
+        if names:
+            pulumi.warn(
+                f"This update is not a release, because it keeps unreleased images: "
+                f"{', '.join(sorted(names))}. The services may run mixed versions. To deploy "
+                f"one complete release, run '{stored.suggest_deployment(env_values.make_hints())}'."
+            )
+        return set(map(record.get_application, names))
 
     async def _read_configs(self) -> versions.Configs:
         configs = dict(self._update.external_configs)
@@ -313,7 +359,14 @@ class ReleaseRecord(pulumi.ComponentResource):
         image = known if versions.is_same_image(known, version.image) else version.image
         image = await service.resource.image.future() or image
 
+        is_suspended = service.hold and service.hold.is_suspended
+        if is_suspended and name in stored.services and known == image:
+            # Removing the replicas of a held job is not a new release.
+            return stored.services[name]
+
         source = stored.find_source(name, image)
+        if service.hold and service.hold.target.image == image:
+            source = source or service.hold.target.source
         wanted = await pulumi.Output.all(service.image, service.source).future()
         is_kept = source and self._update.keeps_images
         if wanted and not is_kept and versions.is_same_image(wanted[0], image):

@@ -104,6 +104,19 @@ class ServiceImages:
             follows_tag=not is_pinned,
         )
 
+    def get_group(self, service: str) -> str:
+        """Return a key that is equal for services with the same build inputs or image tag."""
+        builder = self._model.built_by.get(service, service)
+        if builder not in self._model.builds:
+            return Service(self._model.services[service]).image
+        digest = self._find_digest(builder)
+        promotion = self._update.record.promotion
+        if digest and not (promotion and digest in promotion.digests.values()):
+            # The user has pinned this image.
+            return digest
+        builds = self._model.builds
+        return next(f"build {key}" for key in builds if builds[key] == builds[builder])
+
     def choose(self, service: str, wanted: Wanted, hold: record.Hold | None) -> Choice:
         """Choose a service's image, taking rollbacks and `--keep-images` into account.
 
@@ -129,7 +142,11 @@ class ServiceImages:
         hold: record.Hold | None,
     ) -> tuple[pulumi.Input[str], pulumi.Input[Any] | None]:
         """Return the image that a service runs, and the credentials that pull it."""
-        kept = self._find_kept(service) or (hold.target.image if hold else "")
+        kept = self.find_kept(service)
+        # A rollback leaves the rejected image in a job's spec.
+        is_job = Service(self._model.services[service]).is_job
+        if hold and (not kept or is_job or hold.is_suspended):
+            kept = hold.target.image
         if kept and wanted.is_private:
             return self._require_registry(service, kept), self._find_login(kept)
         if not wanted.is_private:
@@ -149,7 +166,7 @@ class ServiceImages:
         self, wanted: Wanted, hold: record.Hold
     ) -> pulumi.Output[bool]:
         """True unless the tag of a rolled back image is known to have moved to another digest."""
-        rejected = {version.image.partition("@")[2] for version in hold.rejected}
+        rejected = {version.digest for version in hold.rejected}
 
         async def compare(image: str) -> bool:
             digest = image.partition("@")[2]
@@ -164,7 +181,7 @@ class ServiceImages:
     def _make_name(self, service: str) -> str:
         return f"{self._name}_{service}"
 
-    def _find_kept(self, service: str) -> str:
+    def find_kept(self, service: str) -> str:
         """Return the running image of a service, if this update keeps the images."""
         if not self._update.keeps_images:
             return ""
@@ -239,18 +256,30 @@ class ServiceImages:
         )
         return found or {}
 
+    def _find_digest(self, service: str) -> str | None:
+        """Return the promoted or pinned digest of a built service."""
+        digests = self._args.get("image_digests", {})
+        key = self._model.services[service]["Name"]
+        # The name of the resource may begin with the name of the cluster.
+        return digests.get(key) or digests.get(self._make_name(service))
+
     def _copy(self, service: str) -> Wanted | None:
         """Copy the image that another cluster has built, if the arguments name one."""
         name = self._make_name(service)
-        # A key may also be `name`, which begins with the name of the cluster.
         key = self._model.services[service]["Name"]
-        digests = self._args.get("image_digests", {})
-        digest = digests.get(key) or digests.get(name)
+        digest = self._find_digest(service)
         if digest is None and "images_from" not in self._args:
             return None
 
         repository = names.make_repository(self._name, service)
-        digest = self._find_kept(service).partition(f"/{repository}@")[2] or digest
+        digest = self.find_kept(service).partition(f"/{repository}@")[2] or digest
+        promotion = self._update.record.promotion
+        if promotion and digest is None:
+            raise inputs.ComponentError(
+                f"Service '{name}' has no image in the promoted release {promotion.release} "
+                f"of stack {promotion.stack}. Promote a release that has this service, or "
+                "deploy from a commit that does not have it."
+            )
         args: copied_image.CopiedImageArgs = {
             "registry": self._args["registry"],
             "repository": repository,
@@ -261,7 +290,12 @@ class ServiceImages:
         if "images_from" in self._args:
             args["source"] = self._args["images_from"]
         copy = copied_image.CopiedImage(name, args, self._child)
-        return Wanted(copy.reference, digest or "", copy.digest)
+        sources = promotion.sources if promotion else {}
+        return Wanted(
+            copy.reference,
+            sources.get(digest, digest) if digest else "",
+            copy.digest.apply(lambda copied: sources.get(copied, copied)),
+        )
 
     def _build(self, service: str) -> Wanted:
         """Build the image of a service, unless the user keeps the running images."""
@@ -291,25 +325,24 @@ class ServiceImages:
             if not container_image.find_pushed_digest(name, content_hash):
                 return Wanted(running, "", "")
 
-        image = container_image.ContainerImage(name, args, self._child)
+        image = build_sources.declare(name, args, self._child, self._model.files)
         self._first_build = self._first_build or image
-        source = build_sources.identify(image, args, self._model.files)
 
         def find_source(triggers: Any) -> Any:
             # With `--target`, the pushed image may be that of an earlier update.
             pushed = (triggers or {}).get("content")
-            return source if pushed == image.content_hash else pushed
+            return image.source if pushed == image.content_hash else pushed
 
         return Wanted(
             image.reference,
-            source,
+            image.source,
             image.pushed.triggers.apply(find_source),
             is_reusable=True,
             pushed_digest=container_image.find_pushed_digest(name, image.content_hash),
         )
 
     def _require_running(self, service: str) -> str:
-        if running := self._find_kept(service):
+        if running := self.find_kept(service):
             return running
         option = hints.current().option("KEEP_IMAGES", True)
         raise inputs.ComponentError(

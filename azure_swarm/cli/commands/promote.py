@@ -11,6 +11,7 @@ from azure_swarm.operate.deployment import (
     history,
     image_plans,
     promotion,
+    promotion_checks,
     releases,
     rollback_plans,
     runs,
@@ -20,7 +21,7 @@ from azure_swarm.operate.display import runners
 from azure_swarm.operate.stack import events, passphrase, release_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-from azure_swarm.releases import record, versions
+from azure_swarm.releases import holds, record, versions
 
 COMMAND = declarations.COMMANDS["promote"]
 
@@ -44,9 +45,11 @@ def run(
     other = stack.open_other(source)
     other_record = _read_source(stack, other)
     chosen = _choose_release(other, other_record, release)
-    written = promotion.read_written_images(stack)
+    projects = promotion.load_projects(stack)
+    warnings = promotion_checks.check_checkout(other, other_record, chosen, projects)
+    written = promotion.list_written_images(projects)
     promoted = promotion.make_promotion(stack, other, other_record, chosen, written)
-    request = promotion.make_request(stack, other, promoted)
+    request = promotion.make_request(stack, other, chosen, promoted)
     if code := runs.prepare_stack(stack):
         return code
 
@@ -55,7 +58,12 @@ def run(
     images = {name: version.image for name, version in current.services.items()}
     running = image_plans.list_digests(images)
     untested = promotion.list_untested(written, chosen)
-    warnings = _list_warnings(other, other_record, chosen, untested)
+    holds.allow_retry(current)
+    sources = _list_sources(promoted, written)
+    promotion_checks.refuse_rejected(other, other_record, current, sources)
+    warnings += _list_warnings(other, other_record, chosen, untested)
+    for project in projects.values():
+        warnings += promotion_checks.list_build_variables(other, project)
     plan = _make_plan(chosen, promoted, current, untested)
     with request.publish():
         if as_json:
@@ -69,7 +77,7 @@ def run(
         return 1
     stack.require_unchanged(seen)
     _note_start(stack, promoted)
-    return up.deploy(stack, request, runner, ask=False).code
+    return up.deploy(stack, request, runner, ask=False, is_previewed=True).code
 
 
 def _print_plan(
@@ -134,6 +142,16 @@ def _choose_release(
     )
 
 
+def _list_sources(
+    promoted: record.Promotion, written: Mapping[str, str]
+) -> dict[str, str]:
+    """Return the source of each service's image: its tag, or the promoted digest and code."""
+    built = {
+        name: promoted.sources[digest] for name, digest in promoted.digests.items()
+    }
+    return {**written, **promoted.pulled, **built}
+
+
 def _list_warnings(
     source: Stack,
     stored: record.Record,
@@ -175,8 +193,9 @@ def _make_plan(
     ]
     images = {**promoted.digests, **promoted.pulled, **untested}
     times = dict.fromkeys(images.keys() - untested.keys(), release.origin.time)
+    sources = _list_sources(promoted, untested)
     for name, hold in current.holds.items():
-        if name in images and hold.applies_to(versions.Version("", images[name])):
+        if name in images and hold.applies_to(versions.Version("", sources[name])):
             images[name] = hold.target.image
             times.pop(name, None)
             remarks.append(

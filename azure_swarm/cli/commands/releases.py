@@ -58,7 +58,8 @@ def run(stack: Stack, as_json: bool) -> int:
     if listed and deviating:
         print(f"These services differ from their release: {', '.join(deviating)}.")
         goal = "return to the last good release after a failed update"
-        print(planner.suggest_rollback(goal, deviating))
+        if due := list(filter(planner.can_roll_back, deviating)):
+            print(planner.suggest_rollback(goal, due))
     return 0
 
 

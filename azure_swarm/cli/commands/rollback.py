@@ -16,7 +16,7 @@ from azure_swarm.operate.deployment import (
     swarm_list,
 )
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.releases import record
+from azure_swarm.releases import holds, record
 
 COMMAND = declarations.COMMANDS["rollback"]
 
@@ -79,9 +79,9 @@ def run(
     errors = rollback.update_services()
     # The refresh also clears the markers that flag services as unfinished in the state.
     code = repairs.refresh(stack, [urns[name] for name in urns if name not in errors])
-    _require_success(stack, plan, errors)
+    _require_success(plan, errors, planner.record.suggest_deployment(stack.hints))
     if code == 0:
-        _show_result(stack, plan)
+        _show_result(stack, plan, planner.record)
     return code
 
 
@@ -113,7 +113,7 @@ def _summarize(stack: Stack, plan: rollback_plans.Plan) -> image_plans.Plan:
 
 
 def _require_success(
-    stack: Stack, plan: rollback_plans.Plan, errors: dict[str, str]
+    plan: rollback_plans.Plan, errors: dict[str, str], command: str
 ) -> None:
     if not errors and not plan.blocked:
         return
@@ -122,13 +122,19 @@ def _require_success(
     if errors:
         lines.append("Fix the cause and repeat the rollback, or name another release.")
     else:
-        lines.append(f"Revert the change and run '{stack.hints.make('up')}'.")
+        lines.append(f"Revert the change and run '{command}'.")
     raise operate.ToolError("\n".join(lines))
 
 
-def _show_result(stack: Stack, plan: rollback_plans.Plan) -> None:
+def _show_result(
+    stack: Stack, plan: rollback_plans.Plan, stored: record.Record
+) -> None:
     subject = f"Stack {stack.name} ({', '.join(plan.targets)}) runs {plan.title}"
-    if plan.steps:
+    rejected = [one for hold in stored.holds.values() for one in hold.rejected]
+    if plan.steps and any(version.is_retriable for version in rejected):
+        retry = stored.suggest_deployment(stack.hints)
+        print(f"{subject}. To retry the failed promotion, run '{retry}'.")
+    elif plan.steps:
         print(f"{subject}. Each service stays rolled back until its source changes.")
     else:
         listing = stack.hints.make("releases")
@@ -149,13 +155,12 @@ def _lift(
 
     The services do not change until the next `up`.
     """
-    holds = planner.record.holds
+    stored = planner.record
     applications = planner.list_applications(application)
-    lifted = sorted(
-        name for name in holds if record.get_application(name) in applications
-    )
-    if named:
-        lifted = [name for name in lifted if name in named]
+    chosen = [
+        one for one in stored.holds if record.get_application(one) in applications
+    ]
+    lifted = holds.list_lifted(stored, named or chosen)
     if not lifted:
         print("There is no rollback to lift.")
         return 0
@@ -163,10 +168,11 @@ def _lift(
         return 1
 
     for name in lifted:
-        del holds[name]
-    releases.store(stack, planner.record)
+        del stored.holds[name]
+    releases.store(stack, stored)
     print(
-        f"Lifted the rollback of {', '.join(lifted)}. The next '{stack.hints.make('up')}' "
-        "deploys your checkout or promotion, including the changes that were rolled back."
+        f"Lifted the rollback of {', '.join(lifted)}. The next "
+        f"'{stored.suggest_deployment(stack.hints)}' deploys your checkout or promotion, "
+        "including the changes that were rolled back."
     )
     return 0

@@ -55,6 +55,7 @@ def deploy(
     runner: runners.Runner,
     *,
     ask: bool,
+    is_previewed: bool = False,
 ) -> outcomes.Outcome:
     """Update the stack, wait until its URLs respond, and show the result."""
     started = time.monotonic()
@@ -64,6 +65,8 @@ def deploy(
 
     with request.publish():
         options = targets.list_options(stack, request)
+        if is_previewed:
+            options = [*options, "--skip-preview"]
         report = updates.run(stack, runner, options, ask=ask and stack.cloud.is_real)
     if report.code:
         failed_updates.show(stack, runner, report, request)

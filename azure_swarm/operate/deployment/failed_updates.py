@@ -118,10 +118,10 @@ def _show_serving(stack: Stack) -> None:
     if remounted := planner.list_remounted(planner.record.services):
         terminal.log(
             f"A rollback does not undo the changed mounts of {', '.join(remounted)}. "
-            f"Fix or revert the change, and run '{stack.hints.make('up')}'. "
+            "Fix or revert the change, and run "
+            f"'{planner.record.suggest_deployment(stack.hints)}'. "
             f"{rollback_plans.KEEP_MOUNTS}"
         )
-        deviating = list(filter(planner.can_roll_back, deviating))
         goal = "roll back the other changes now"
-    if planner.record.services.keys() & set(deviating):
-        terminal.log(planner.suggest_rollback(goal, deviating))
+    if due := list(filter(planner.can_roll_back, deviating)):
+        terminal.log(planner.suggest_rollback(goal, due))

@@ -168,7 +168,8 @@ def _show_release(stack: Stack) -> record.Release | None:
     releases.store(stack, stored)
     if stored.releases:
         swarm_list.write(stack, stored, survey.list_idle())
-    if release := stored.find_running():
+    release = None if stored.list_unreleased() else stored.find_running()
+    if release:
         print(f"Release {release.number}, commit {release.title}.")
     return release
 

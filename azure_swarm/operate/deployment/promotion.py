@@ -3,7 +3,7 @@
 import itertools
 from collections.abc import Mapping
 
-from azure_swarm import operate, pulumi_files
+from azure_swarm import compose, operate, pulumi_files
 from azure_swarm.engine_api import databases
 from azure_swarm.operate import env_settings, settings_files
 from azure_swarm.operate.deployment import history, image_plans, releases
@@ -56,9 +56,39 @@ def make_promotion(
         digests={service: digests[service] for service in built},
         pulled={name: pulled[name] for name in pulled if name not in untested},
         superseded=_list_configured_digests(stack, stored),
-        is_detached=check_detached(stack, source),
         applications=release.applications,
+        sources={
+            digests[name]: _identify(
+                digests[name], source_record, stored.holds.get(name)
+            )
+            for name in built
+        },
     )
+
+
+def _identify(
+    digest: str, source_record: record.Record, hold: record.Hold | None
+) -> str:
+    """Return the source of a promoted image: its digest, and the hash of its source code.
+
+    A hold may know its rejected images only by digest. Those of the same code come in between.
+    """
+    codes = {
+        version.digest: version.code
+        for release in source_record.releases
+        for version in release.services.values()
+    }
+    code = codes.get(digest)
+    if not code:
+        return digest
+    same = (
+        [one for one in hold.rejected if codes.get(one.digest) == code] if hold else []
+    )
+    has_values = hold and any(map(hold.target.list_restorable, same))
+    if hold and codes.get(hold.target.digest) == code and not has_values:
+        # The releases differ only in untracked files, such as a JAR, and so will the fix.
+        return digest
+    return " ".join([digest, *(one.digest for one in same if not one.code), code])
 
 
 def check_detached(stack: Stack, source: Stack) -> bool:
@@ -69,29 +99,33 @@ def check_detached(stack: Stack, source: Stack) -> bool:
 def make_request(
     stack: Stack,
     source: Stack,
+    release: record.Release,
     promoted: record.Promotion,
 ) -> requests.Request:
     """Return the options that tell the Pulumi program to deploy a promoted release.
 
-    If the source stack has another passphrase, the program cannot decrypt its outputs. The
-    options then include that stack's images and the credentials for reaching its registry.
+    The program does not read the source stack, so the options include the release's images
+    and the credentials for reaching their registry.
     """
-    if not promoted.is_detached:
-        return requests.Request(promotion=promoted, cluster=stack.cluster)
-    if stack.settings[FROM]:
+    if stack.settings[FROM] and check_detached(stack, source):
         raise operate.ToolError(
             f"Pulumi.{stack.name}.yaml: {FROM} must be empty, because stack {source.name} "
             f"has a different passphrase; got '{stack.settings[FROM]}'. Remove the setting."
         )
 
-    names = ["images", "registryLogin"]
+    names = ["registryLogin"]
     if source.outputs.get("access", {}).get("forwards"):
         # This registry is reachable only through the hosts of the source stack.
         names += ["access", "operatorKey"]
+    outputs = {name: source.outputs.get(name) for name in names}
+    images = outputs["images"] = {}
+    for name, digest in promoted.digests.items():
+        # Only the outputs have the registry's address for other stacks.
+        server = source.outputs["images"][name].partition("/")[0]
+        repository = release.images[name].partition("/")[2].partition("@")[0]
+        images[name] = f"{server}/{repository}@{digest}"
     return requests.Request(
-        promotion=promoted,
-        cluster=stack.cluster,
-        source_outputs={name: source.outputs.get(name) for name in names},
+        promotion=promoted, cluster=stack.cluster, source_outputs=outputs
     )
 
 
@@ -164,11 +198,8 @@ def list_untested(
     return untested
 
 
-def read_written_images(stack: Stack) -> dict[str, str]:
-    """Map each service to its image in the compose files, or to an empty string if it is built.
-
-    A service that runs the build of another service is left out.
-    """
+def load_projects(stack: Stack) -> dict[str, compose.Project]:
+    """Load the compose files of each application with a stack's variables."""
     # Imported here because every command would wait for Pulumi's SDK.
     from azure_swarm.components import inputs
     from azure_swarm.components.swarm import compose_stack, secret_values
@@ -183,11 +214,11 @@ def read_written_images(stack: Stack) -> dict[str, str]:
     files = settings_files.list_compose_files(stack.name, stack.project.folder)
     stored = env_settings.read_if_set(stack)
 
-    written = {}
+    projects = {}
     for name, paths in files.items():
         # Not converted, since the files of secrets need not be here.
         try:
-            project = compose_stack.load_project(
+            projects[name] = compose_stack.load_project(
                 name,
                 paths,
                 environment,
@@ -196,6 +227,16 @@ def read_written_images(stack: Stack) -> dict[str, str]:
             )
         except inputs.ComponentError as error:
             raise operate.ToolError(str(error)) from error
+    return projects
+
+
+def list_written_images(projects: Mapping[str, compose.Project]) -> dict[str, str]:
+    """Map each service to its image in the compose files, or to an empty string if it is built.
+
+    A service that runs the build of another service is left out.
+    """
+    written = {}
+    for name, project in projects.items():
         built = {
             keys.get("image") for keys in project.services.values() if "build" in keys
         }

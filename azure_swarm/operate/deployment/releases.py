@@ -102,6 +102,11 @@ def _catch_up(stack: Stack, stored: record.Record, survey: surveys.Survey) -> No
     """Add the last successful Pulumi update to the release record if it is missing there."""
     exported = _list_exported(stack)
     stated = release_state.read_versions(stack.export, stored, {})
+    for name, hold in stored.holds.items():
+        # The spec of a held job has its rejected version, or no replicas.
+        held = {version.image for version in (hold.target, *hold.rejected)}
+        if hold.is_suspended and name in stated and stated[name].image in held:
+            stated[name] = stored.services[name]
     expected = {
         **stated,
         **{name: exported[name] for name in exported if name in stored.declared},
@@ -115,7 +120,7 @@ def _catch_up(stack: Stack, stored: record.Record, survey: surveys.Survey) -> No
     if not exported or not (changed or is_first) or is_rolling_back:
         return
 
-    if stored.failed or history.has_failed(stack):
+    if stored.failed or stored.unreleased or history.has_failed(stack):
         # Only the outputs of `Cluster.export` still describe the last successful update.
         if stored.releases or "images" not in stack.outputs:
             return

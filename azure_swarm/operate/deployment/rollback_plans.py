@@ -34,6 +34,8 @@ class Plan:
     """The release that each affected application returns to."""
     steps: dict[str, Step] = dataclasses.field(default_factory=dict)
     """The services to update, each after its dependencies."""
+    jobs: dict[str, record.Release] = dataclasses.field(default_factory=dict)
+    """The one-off jobs that are held at a release, but not updated or run."""
     left: dict[str, str] = dataclasses.field(default_factory=dict)
     """By service, a sentence about the differences that remain."""
     blocked: list[str] = dataclasses.field(default_factory=list)
@@ -214,8 +216,9 @@ class Planner:
         marked = [
             name for name, entry in self.entries.items() if entry.get("initErrors")
         ]
+        started = self._list_started()
         if (deviating or marked) and history.has_failed(self._stack):
-            return [*deviating, *marked]
+            return [*deviating, *marked, *started]
 
         # Other changes by hand are no reason to keep the newest release.
         unfinished = [
@@ -228,7 +231,20 @@ class Planner:
             recorded = self.record.services[name].image
             if not versions.is_same_image(recorded, self._task_images[name]):
                 unfinished.append(name)
-        return unfinished
+        return [*unfinished, *started]
+
+    def _list_started(self) -> list[str]:
+        """List the services that a killed update was changing, and jobs that no release has run."""
+        started = release_state.list_pending(self._stack.whole_export)
+        stored = self.record
+        for name in self.running.keys() & stored.services.keys() & set(self._one_off):
+            known = [
+                one.services[name] for one in stored.releases if name in one.services
+            ]
+            known += stored.holds[name].rejected if name in stored.holds else []
+            if all(map(self.running[name].differs_from, known)):
+                started.append(name)
+        return started
 
     def _plan_service(
         self,
@@ -240,7 +256,10 @@ class Planner:
         running = self.running[name]
         target = release.services.get(name)
         if target is None:
-            plan.left[name] = f"Service {name} was added later, and is not removed."
+            plan.left[name] = (
+                f"Service {name} was added later, and is not removed. If it has the source "
+                "of a rolled-back service, the next update rolls it back too."
+            )
             return
 
         is_due = self._is_due(name, target)
@@ -248,13 +267,16 @@ class Planner:
         if is_due and exemption and not is_named:
             option = self._stack.hints.option("SERVICE", name)
             plan.left[name] = f"{exemption} To include it, add {option}."
+            if name in self._one_off:
+                plan.jobs[name] = release
             return
 
         parts = target.list_restorable(running)
         if is_due:
             plan.steps[name] = Step(release, running, target.image, parts)
         kept = ", ".join(sorted(set(target.list_changes(running)) - parts.keys()))
-        if kept:
+        hold = self.record.holds.get(name)
+        if kept and not (hold and hold.is_suspended):
             plan.left[name] = f"These changes of {name} are not rolled back: {kept}."
             if self.list_remounted({name: target}):
                 plan.left[name] += f" {KEEP_MOUNTS}"
@@ -275,7 +297,7 @@ class Planner:
     def _find_exemption(self, name: str, target: versions.Version) -> str:
         """Return why a one-off job or database is rolled back only on request; otherwise empty."""
         if name in self._one_off:
-            return f"The one-off job {name} is not rolled back or rerun."
+            return f"The one-off job {name} is not rerun with its older version."
         images = (self.running[name].image, self._task_images[name])
         has_image = all(versions.is_same_image(target.image, one) for one in images)
         if not has_image and databases.is_database(self.survey.services[name]):
@@ -307,7 +329,8 @@ class Planner:
                 f"A rollback to {plan.title} would not change any service.",
                 *plan.left.values(),
                 "A rollback does not restore mounts, secret values or other options. "
-                f"Revert the change and run '{hints.make('up')}', or name an earlier release.",
+                f"Revert the change and run '{self.record.suggest_deployment(hints)}', "
+                "or name an earlier release.",
             ]
             raise operate.ToolError("\n".join(lines))
 
@@ -325,6 +348,8 @@ class Planner:
         for name, step in plan.steps.items():
             built = release_state.list_last_built(self._stack.export, stored, name)
             stored.roll_back(name, step.running, step.release, built)
+        for name, release in plan.jobs.items():
+            stored.roll_back(name, self.running[name], release, is_suspended=True)
         self._hold_unchanged(plan)
         changed = set(map(record.get_application, [*plan.steps, *plan.left]))
         for key, release in plan.targets.items():
@@ -351,7 +376,10 @@ class Planner:
                     continue
                 built = release_state.list_last_built(self._stack.export, stored, name)
                 if built and built[0].image != target.image:
-                    stored.holds[name] = record.Hold(release.number, target, built)
+                    is_job = name in self._one_off
+                    stored.holds[name] = record.Hold(
+                        release.number, target, built, is_job
+                    )
 
 
 def find_release(stored: record.Record, number: str) -> record.Release:

@@ -35,6 +35,7 @@ class Rollback:
     def __init__(self, stack: Stack, plan: rollback_plans.Plan) -> None:
         self._stack = stack
         self._steps = plan.steps
+        self._jobs = plan.jobs
         # The id and name of each restored config, by the hash of its content.
         self._configs: dict[str, dict[str, str]] = {}
 
@@ -97,8 +98,9 @@ class Rollback:
             edit.set_service(
                 name, self._restore(spec, step) if Service(spec).is_readable else spec
             )
-            if "images" in stack.outputs:
-                edit.set_exported_image(name, step.image)
+        if "images" in stack.outputs:
+            for name in [*self._steps, *self._jobs]:
+                edit.set_exported_image(name, changed.services[name].image)
         stack.replace_state(stack.whole_export, edit.result)
 
     def update_services(self) -> dict[str, str]:

@@ -28,6 +28,10 @@ class LiveReleases:
     is_readable: bool = True
     deployed_with: str = ""
     """The version of azure-swarm that ran the last update, if it is recorded."""
+    unreleased: Sequence[str] = ()
+    """The services that still have the image of an update that made no release."""
+    command: str = ""
+    """The command that deploys a complete release."""
 
 
 def read(stack: Stack, swarm: Swarm, listed: Mapping[str, Any]) -> LiveReleases:
@@ -63,6 +67,8 @@ def read(stack: Stack, swarm: Swarm, listed: Mapping[str, Any]) -> LiveReleases:
         sorted(modified),
         _list_failed(stack, stored),
         deployed_with=stored.deployed_with,
+        unreleased=[name for name in stored.list_unreleased() if name in modified],
+        command=stored.suggest_deployment(stack.hints),
     )
 
 

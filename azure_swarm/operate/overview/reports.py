@@ -47,10 +47,8 @@ def describe(stack: Stack, *, as_json: bool) -> tuple[str, int]:
         )
     else:
         lines = [verdict.make_line()]
-        if live.failed:
-            lines.append(
-                f"Fix or revert the change, and run '{stack.hints.make('up')}'."
-            )
+        if live.failed or live.unreleased:
+            lines.append(f"Fix or revert the change, and run '{live.command}'.")
         if live.deployed_with:
             lines.append(f"Last deployed with azure-swarm {live.deployed_with}.")
         text = "\n".join([*lines, "", status.make_text(outputs, seen)])

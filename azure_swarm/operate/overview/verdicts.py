@@ -105,6 +105,8 @@ def _check_swarm(seen: Observation, live: LiveReleases) -> Iterator[str]:
     yield from _check_nodes(seen.swarm)
     if failed := sorted({*failed_releases.list_names(seen), *live.failed}):
         yield f"the last update failed to deploy {status.join_names(failed)}"
+    if live.unreleased:
+        yield f"an unfinished release has changed {status.join_names(live.unreleased)}"
     yield from _check_presence(seen, seen.swarm)
     yield from _check_services(seen, seen.swarm)
     if not live.is_readable:

@@ -76,6 +76,13 @@ def index_services(export: Any) -> dict[str, Entry]:
     return entries
 
 
+def list_pending(whole_export: Any) -> list[str]:
+    """List the services that an update was changing when it was killed."""
+    operations = whole_export["deployment"].get("pending_operations") or ()
+    entries = [operation["resource"] for operation in operations]
+    return [entry["inputs"]["name"] for entry in entries if entry["type"] == SERVICE]
+
+
 def is_rolling_back(service: Entry) -> bool:
     """True if the rollback of a service has started, but not finished."""
     return _UNFINISHED in (service.get("initErrors") or ())
@@ -150,13 +157,19 @@ def _list_secret_parts(entry: Entry, recorded: versions.Version | None) -> set[s
 
 
 def _index_sources(export: Any) -> dict[str, str]:
-    """Map each image digest in the state to its build's content hash, or to what was copied."""
+    """Map each image digest in the state to its build's source, or to what was copied."""
+    builds = [
+        one.get("outputs") or {} for one in state.list_ours(export, "ContainerImage")
+    ]
+    by_content = {build.get("content"): build.get("source") for build in builds}
     sources = {}
     for entry in state.list_entries(export):
         outputs = entry.get("outputs") or {}
         if entry["type"] == "docker:index/registryImage:RegistryImage":
-            triggers = entry["inputs"].get("triggers") or {}
-            sources[outputs.get("sha256Digest", "")] = triggers.get("content", "")
+            content = (entry["inputs"].get("triggers") or {}).get("content", "")
+            sources[outputs.get("sha256Digest", "")] = (
+                by_content.get(content) or content
+            )
         elif entry["type"] == "swarm:index:ImageCopy":
             copied = state.reveal(outputs)
             is_mirror = copied.get("repository", "").startswith("mirror/")
@@ -213,7 +226,7 @@ class Edit:
         urn = index_services(self._cluster)[name]["urn"]
         built = root["outputs"]["images"]
         for alias in built.keys() & {name, state.get_name(urn)}:
-            built[alias] = f"{built[alias].partition('@')[0]}@{image.partition('@')[2]}"
+            built[alias] = f"{built[alias].partition('/')[0]}/{image.partition('/')[2]}"
 
     def find_config(self, content: Mapping[str, Any]) -> Entry | None:
         """Return the outputs of the swarm config with this content, or None if there is none."""

@@ -1,0 +1,110 @@
+"""Checks that `promote` would deploy the release that the source stack has tested."""
+
+from collections.abc import Iterator, Mapping
+
+from azure_swarm import compose, operate
+from azure_swarm.operate.stacks import Stack
+from azure_swarm.releases import origins, record, versions
+
+
+def check_checkout(
+    source: Stack,
+    stored: record.Record,
+    release: record.Release,
+    projects: Mapping[str, compose.Project],
+) -> list[str]:
+    """Raise a `ToolError` if the checkout's compose files are older than a release.
+
+    Return warnings if that is possible, but not proven.
+    """
+    root = source.project.folder.resolve()
+    is_running = release is stored.find_running() and not stored.failed
+    warnings = []
+    for name in sorted(set(map(record.get_application, release.services))):
+        origin = release.get_origin(name)
+        files = [one.file for one in projects[name].files] if name in projects else []
+        has_own_commit = bool(files) and name in release.applications
+        folder = files[0].parent if has_own_commit else root
+        commit = origin.commit if has_own_commit else release.origin.commit
+        # An update that changes no service makes no release, but has tested its commit too.
+        tested = [commit, *(stored.checkouts.get(name, ()) if is_running else ())]
+        if any(origins.contains_commit(folder, one) for one in tested):
+            continue
+
+        if origin.files:
+            paths = [root / path for path in origin.files]
+            has_files = origins.hash_files(root, paths) == origin.files
+        else:
+            has_files = all(origins.matches_commit(commit, file) for file in files)
+        subject = f"commit {commit[:10] or 'unknown'} of release {release.number} in stack {source.name}"
+        is_missing = origins.is_commit_missing(folder, commit)
+        if is_missing and not has_files:
+            raise operate.ToolError(
+                f"This checkout does not contain {subject}, and the compose files of {name} "
+                "are not known to match. The new code could run without its migration or "
+                "other services. Pull that commit. If it was squashed or rebased, first "
+                f"deploy this checkout with '{source.hints.make('up')}'."
+            )
+        if is_missing:
+            warnings.append(
+                f"This checkout does not contain {subject}. The compose files of {name} "
+                "match, but settings and mounted files may be outdated."
+            )
+        elif not has_files:
+            warnings.append(
+                f"Git cannot tell whether this checkout contains {subject}. The compose "
+                f"files of {name} may be outdated."
+            )
+    return warnings
+
+
+def refuse_rejected(
+    source: Stack,
+    stored: record.Record,
+    current: record.Record,
+    wanted: Mapping[str, str],
+) -> None:
+    """Raise a `ToolError` if a promotion would deploy an image that its source has rolled back.
+
+    `wanted` has each service's image source. `current` is the record of the promoted stack.
+    """
+    for name, image in wanted.items():
+        is_running = current.services.get(name, versions.Version("")).has_source(image)
+        own = current.holds.get(name)
+        if is_running or (own and own.applies_to(versions.Version("", image))):
+            continue
+        for owner, hold in record.select(
+            stored.holds, record.get_application(name)
+        ).items():
+            is_rejected = any(version.has_source(image) for version in hold.rejected)
+            restored = (stored.find(hold.release) or stored).services.get(
+                name, hold.target
+            )
+            if is_rejected and not restored.has_source(image):
+                lift = source.hints.make("rollback", LIFT=True, SERVICE=owner)
+                raise operate.ToolError(
+                    f"Service {name} would get a version that stack {source.name} has rolled "
+                    f"back. Fix or revert the change, run '{source.hints.make('up')}', and "
+                    f"promote that release. To deploy it anyway, first run '{lift}'."
+                )
+
+
+def list_build_variables(source: Stack, project: compose.Project) -> Iterator[str]:
+    """Yield a warning if build arguments of an application take values from variables."""
+    variable = set()
+    for document in project.files:
+        for service in document.get(("services",)) or ():
+            written = document.get(("services", service, "build", "args")) or {}
+            if isinstance(written, list):
+                pairs = [str(entry).partition("=") for entry in written]
+                written = {key: value if sign else None for key, sign, value in pairs}
+            for key, value in written.items():
+                # An argument without a value takes the variable of the same name.
+                if value is None or "$" in str(value).replace("$$", ""):
+                    variable.add(str(key))
+    if variable:
+        yield (
+            f"These build arguments of {project.stack} use variables, and keep the values of "
+            f"stack {source.name}: {', '.join(sorted(variable))}. If a value differs between "
+            "stacks, let the application read it at runtime."
+        )

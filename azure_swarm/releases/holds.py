@@ -1,0 +1,170 @@
+"""Decides which services an update keeps rolled back (docs/adr/releases.md).
+
+The record stores a hold for each service, but services with one source share their fate.
+"""
+
+import collections
+import dataclasses
+from collections.abc import Collection, Mapping, Sequence
+
+from azure_swarm.releases import record, versions
+
+Holds = dict[str, record.Hold]
+
+
+@dataclasses.dataclass(frozen=True)
+class Candidate:
+    """A service as the compose files or a promotion declare it, before any rollback applies."""
+
+    name: str
+    version: versions.Version
+    """Its source is empty if this update does not choose the image."""
+    group: str
+    """Equal for services with the same build inputs or image tag."""
+    is_built: bool = True
+    is_job: bool = False
+    is_database: bool = False
+
+
+def decide(
+    stored: record.Record, candidates: Sequence[Candidate], *, keeps_images: bool
+) -> Holds:
+    """Return the holds of one application's services in this update.
+
+    An update that keeps the running images deploys no fix, so it ends no hold.
+    """
+    groups = collections.defaultdict(list)
+    for candidate in candidates:
+        groups[candidate.group].append(candidate)
+
+    declared = {candidate.name for candidate in candidates}
+    decided = [
+        _decide_group(stored, group, declared, keeps_images)
+        for group in groups.values()
+    ]
+    held = {name: hold for holds in decided for name, hold in holds.items()}
+    has_fix = bool(declared.intersection(stored.holds) - held.keys())
+    if not keeps_images and (has_fix or _has_only_jobs(held)):
+        # The fixed code may need the jobs that have a source of their own.
+        for holds in filter(_has_only_jobs, decided):
+            held = {name: held[name] for name in held if name not in holds}
+    return held
+
+
+def list_lifted(stored: record.Record, names: Collection[str]) -> list[str]:
+    """List the services whose holds end together with those of the given services."""
+    lifted = set()
+    for name in stored.holds.keys() & names:
+        own = record.select(stored.holds, record.get_application(name))
+        lifted |= {name} | {key for key in own if _is_shared(own[key], own[name])}
+        others = [own[key] for key in own.keys() - lifted if not own[key].is_suspended]
+        for key, hold in own.items():
+            if hold.is_suspended and not any(_is_shared(hold, one) for one in others):
+                lifted.add(key)
+    return sorted(lifted)
+
+
+def allow_retry(stored: record.Record) -> None:
+    """Stop rejecting the versions that were rolled back only because their promotion failed."""
+    for name, hold in list(stored.holds.items()):
+        rejected = [version for version in hold.rejected if not version.is_retriable]
+        stored.holds[name] = dataclasses.replace(hold, rejected=rejected)
+        if not rejected:
+            del stored.holds[name]
+
+
+def _decide_group(
+    stored: record.Record,
+    group: Sequence[Candidate],
+    declared: Collection[str],
+    keeps_images: bool,
+) -> Holds:
+    """Return the holds of the services that have one source."""
+    held = {}
+    is_fixed = False
+    for member in group:
+        hold = stored.holds.get(member.name)
+        if hold and (keeps_images or hold.applies_to(member.version)):
+            held[member.name] = hold
+        elif hold and hold.applies_to(versions.Version("", member.version.source)):
+            is_fixed |= hold.replaces_image
+    if is_fixed:
+        return {name: held[name] for name in held if not held[name].replaces_image}
+
+    shared = [hold for hold in held.values() if hold.replaces_image]
+    for member in group:
+        others = [*shared, *_list_matching(stored, member, declared)]
+        is_due = others and member.name not in held
+        if is_due and (hold := _extend(stored, others, member)):
+            held[member.name] = hold
+    return held
+
+
+def _list_matching(
+    stored: record.Record, member: Candidate, declared: Collection[str]
+) -> list[record.Hold]:
+    """List the holds that reject a service's source under another name."""
+    is_new = member.name not in stored.services
+    application = record.get_application(member.name)
+    # Other applications may use the same public image for another purpose.
+    known = stored.holds
+    if not (is_new and member.is_built):
+        known = record.select(known, application)
+    return [
+        hold
+        for name, hold in known.items()
+        if name != member.name
+        and any(version.has_source(member.version.source) for version in hold.rejected)
+        and (hold.replaces_image or (is_new and name not in declared))
+    ]
+
+
+def _extend(
+    stored: record.Record, others: Sequence[record.Hold], member: Candidate
+) -> record.Hold | None:
+    """Return a hold for a service whose source is held elsewhere; None if it is unaffected.
+
+    The service returns to its version in the restored release. If it had none, it follows the
+    most similar held service, which after a rename is its former self.
+    """
+    wanted = member.version
+    model = min(others, key=lambda hold: len(wanted.list_changes(hold.rejected[0])))
+    target = (stored.find(model.release) or stored).services.get(member.name)
+    if member.is_database and member.name in stored.services:
+        return None
+    if target is None:
+        parts = model.list_parts(wanted)
+        if not parts and not model.replaces_image:
+            return None
+        target = wanted.roll_back(model.target, parts)
+    elif target.has_source(wanted.source) and not model.target.has_source(
+        wanted.source
+    ):
+        # It had this source before the rejected release.
+        return None
+
+    rejected = [
+        dataclasses.replace(version, hashes=wanted.hashes, values=wanted.values)
+        for version in model.rejected
+    ]
+    if earlier := stored.holds.get(member.name):
+        rejected += [one for one in earlier.rejected if one not in rejected]
+    return record.Hold(model.release, target, rejected, is_suspended=member.is_job)
+
+
+def _is_shared(hold: record.Hold, other: record.Hold) -> bool:
+    """True if two holds may reject the image of one source.
+
+    Promotions of 0.3.0 and `imagesFrom` record only digests, which do not show their source.
+    """
+    if not hold.replaces_image or not other.replaces_image:
+        return False
+    return any(
+        one.has_source(two.source) or not (one.code and two.code)
+        for one in hold.rejected
+        for two in other.rejected
+    )
+
+
+def _has_only_jobs(holds: Mapping[str, record.Hold]) -> bool:
+    return all(hold.is_suspended for hold in holds.values())

@@ -1,0 +1,189 @@
+"""A rollback holds a source, for every service and job that is built from it."""
+
+import pytest
+
+from tests.team import notes, one_source, released_version
+from tests.team.lab import FAST
+from tests.team.one_source import PROMOTE, STACKS, Team
+from tests.upgrade import team as recorded_team
+
+
+def roll_back(lab, **changes):
+    team = Team(lab, **changes)
+    team.release("v1", "v2")
+    team.ada.must("rollback --yes")
+    assert team.migrations == ["v1", "v2"]
+    team.migrations.clear()
+    return team
+
+
+@pytest.mark.parametrize(
+    "engine", ["fast_lab", pytest.param("lab", marks=pytest.mark.long)]
+)
+def test_a_held_migration_does_not_run_until_the_fix(request, engine):
+    team = roll_back(request.getfixturevalue(engine))
+    team.edit("migrate", environment={"TOKEN": "second"})
+
+    result = team.ada.must("up --keep-images --yes")
+    assert team.ada.pulumi(notes.PLAIN_UP).code == 0
+
+    assert "'notes_migrate' is rolled back, and does not run" in result.text
+    assert (team.migrations, team.serving()) == ([], {"v1"})
+    assert notes.list_numbers(team.ada) == [2, "1 runs"]
+    assert team.ada.must("status --json").json["healthy"]
+    team.release("v3")
+    assert (team.migrations, team.serving()) == (["v3"], {"v3"})
+
+
+def test_renamed_and_added_services_stay_rolled_back_until_it_is_lifted(fast_lab):
+    team = roll_back(fast_lab)
+    old, team.services = team.services, {}
+    team.edit("migration", **old["migrate"], deploy={"mode": "replicated-job"})
+    team.edit("site", build=".", deploy=FAST)
+    team.edit("mailer", **old["worker"])
+
+    team.ada.must("up --yes")
+    result = team.ada.must("up --yes")
+
+    assert (team.migrations, team.serving()) == ([], {"v1"})
+    team.follow(team.follow(result, "rollback"), "up")
+    assert (team.migrations, team.serving()) == (["v2"], {"v2"})
+
+
+def test_a_fixed_variable_of_one_service_ends_the_rollback_of_its_source(fast_lab):
+    team = Team(fast_lab)
+    team.release("v1")
+    team.edit("web", environment={"MODE": "typo"})
+    team.release("v2")
+    team.ada.must("rollback --yes")
+    team.edit("web", environment={"MODE": "right"})
+
+    team.ada.must("up --yes")
+
+    assert set(fast_lab.running().values()) == {"v2"}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_plain", [False, True])
+def test_a_service_that_a_failed_update_never_reached_is_held_too(lab, is_plain):
+    team = Team(lab)
+    team.edit("migrate", depends_on=["worker"])
+    team.release("v1")
+    team.edit("web", command=["new-server"])
+    team.commit("v2")
+    team.fail_migration("v2")
+    failed = team.ada.pulumi(notes.PLAIN_UP) if is_plain else team.ada.run("up --yes")
+    assert failed.code
+    team.ada.must("rollback --yes")
+    tasks = lab.tasks("notes_web")
+    team.edit("worker", deploy=FAST | {"replicas": 2})
+
+    team.ada.must("up --yes")
+
+    assert team.serving() == {"v1"}
+    assert lab.tasks("notes_web") == tasks
+
+
+@pytest.mark.long
+def test_a_job_with_its_own_source_is_released_by_the_fix_of_its_application(fast_lab):
+    team = Team(fast_lab, migrate={"image": "migrator:1"})
+    team.release("v1")
+    team.edit("migrate", image="migrator:2")
+    team.release("v2")
+    team.ada.must("rollback --yes")
+    team.migrations.clear()
+    team.edit("migrate", environment={"TOKEN": "second"})
+
+    team.ada.must("up --yes")
+    assert team.migrations == []
+    team.release("v3")
+    assert team.migrations == ["migrator:2=first"]
+
+
+@pytest.mark.long
+def test_a_service_that_had_the_rejected_tag_before_keeps_it(fast_lab):
+    cache = {"image": "cache:1", "deploy": FAST}
+    team = Team(fast_lab, cache=cache, queue=cache | {"image": "cache:2"})
+    team.release("v1")
+    team.edit("cache", image="cache:2")
+    team.ada.must("up --yes")
+    team.ada.must("rollback --yes")
+
+    result = team.ada.must("up --yes")
+
+    assert fast_lab.running()["cache"] == "cache:1=first"
+    assert fast_lab.running()["queue"] == "cache:2=first"
+    assert "notes_queue" not in result.text
+
+
+def test_a_rollback_in_test_keeps_its_migration_from_prod(fast_lab):
+    team = Team(fast_lab, STACKS)
+    team.release("v1", "v2", stack="test")
+    team.ada.must("rollback -s test --yes")
+    team.edit("cache", image="cache:1")
+    team.ada.must("up -s test --yes")
+    team.migrations.clear()
+
+    refused = team.ada.run(f"{PROMOTE} --release 2")
+    team.ada.must(PROMOTE)
+
+    assert "a version that stack test has rolled back" in refused.text
+    assert team.migrations == ["v1"]
+    team.follow(refused, "rollback")
+    assert team.ada.must(f"{PROMOTE} --release 2 --json").json["release"] == 2
+
+
+def test_a_compose_edit_does_not_end_a_rollback_in_prod(fast_lab):
+    team = Team(fast_lab, STACKS)
+    team.promote("v1", "v2")
+    team.ada.must("rollback -s prod --yes")
+    team.edit("web", deploy=FAST | {"replicas": 2})
+
+    team.promote("v2")
+
+    assert set(fast_lab.running("prod").values()) == {"v1"}
+    assert len(fast_lab.tasks("notes_web", "prod")) == 2
+
+
+@pytest.mark.long
+def test_a_promoted_fix_of_an_untracked_artifact_ends_the_rollback(fast_lab):
+    team = Team(fast_lab, STACKS)
+    team.ada.git("rm", "--cached", "version")
+    team.ada.write(".gitignore", "version\n.venv\n")
+    team.promote("v1", "v2")
+    team.ada.must("rollback -s prod --yes")
+
+    team.promote("v3")
+
+    assert set(fast_lab.running("prod").values()) == {"v3"}
+
+
+def test_no_rollback_is_suggested_if_it_would_change_nothing(fast_lab):
+    team = Team(fast_lab, db={"image": "cache:1", "deploy": FAST})
+    team.release("v1")
+    team.edit("db", labels={"changed": "yes"})
+    team.edit("migrate", depends_on=["db"], labels={"changed": "yes"})
+    team.fail_migration("v1")
+
+    result = team.ada.run("up --keep-images --yes")
+
+    assert "notes_db: changed by a failed update" in result.text
+    assert "rollback" not in result.text
+
+
+@pytest.mark.long
+def test_a_colleague_on_0_3_0_shares_the_holds(lab, tmp_path_factory):
+    old = released_version.ReleasedVersion("b2562df", tmp_path_factory.mktemp("old"))
+    ada = recorded_team.restore("b2562df", lab)
+    migrations = one_source.watch_migrations(lab)
+    ada.must("rollback -s prod --yes")
+    ada.must("up -s test --yes")
+    assert migrations == []
+
+    for stack, version in {"test": "v3", "prod": "v1"}.items():
+        listing = f"releases -s {stack} --json"
+        assert old.must(ada, listing).json == ada.must(listing).json
+        old.must(ada, f"up -s {stack} --yes")
+        ada.must(f"up -s {stack} --yes")
+        running = lab.running(stack)
+        assert {running[name] for name in ("web", "worker", "migrate")} == {version}
