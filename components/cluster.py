@@ -777,23 +777,23 @@ class Cluster:
     def _create_proxies(self, parts: prerequisites.Sites) -> compose_stack.ComposeStack:
         """Create the `sites` application, which runs the reverse proxies.
 
-        It is updated after the DNS records and the backend services, so routes change only once
-        their targets are running.
+        It is updated after the DNS records and the backend services. Until then, the
+        proxies may have interim routes.
         """
-        after = list(parts.records)
+        routed = {}
         for application, stack in self.applications.items():
             for key, service in stack.services.items():
                 if f"{application}_{key}" in parts.routes.services:
-                    after.append(service)
+                    routed[f"{application}_{key}"] = service
 
         # No `images_from`: each cluster builds these images itself.
         args: compose_stack.ComposeStackArgs = {
             "cluster": self.swarm,
-            "model": self._applications.models[sites.APPLICATION],
+            "model": parts.change.finish(routed),
             "registry": self.registry,
             "secrets": parts.secrets,
             "networks": parts.networks,
-            "after": after,
+            "after": [*parts.records, *routed.values()],
         }
         name = f"{self._prefix}{sites.APPLICATION}"
         return compose_stack.ComposeStack(name, args, self._opts)

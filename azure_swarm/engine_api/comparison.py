@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from azure_swarm import values
-from azure_swarm.engine_api import automation, constraints, platforms, views
+from azure_swarm.engine_api import automation, constraints, platforms, routing, views
 
 _Changes = dict[str, values.Change]
 
@@ -253,7 +253,8 @@ def defer_keepalive(wanted: Any, live: Any) -> Any:
     """Return the wanted spec without `KEEPALIVE` if the live one lacks that sysctl.
 
     Both are ServiceSpecs or TaskTemplates. The sysctl is not worth a restart: a service
-    gets it with the next change that restarts its tasks.
+    gets it with the next change that restarts its tasks. Likewise, the label with its
+    backend ports waits for the next update.
     """
     if not isinstance(wanted, Mapping) or not isinstance(live, Mapping):
         return wanted
@@ -262,6 +263,10 @@ def defer_keepalive(wanted: Any, live: Any) -> Any:
     for key in ("TaskTemplate", "ContainerSpec"):
         if key in wanted:
             deferred[key] = defer_keepalive(wanted[key], live.get(key))
+
+    if views.Service(wanted).backend_ports and not views.Service(live).backend_ports:
+        deferred["Labels"] = dict(wanted["Labels"])
+        del deferred["Labels"][routing.PORTS_LABEL]
 
     sysctls = wanted.get("Sysctls")
     present = live.get("Sysctls") or {}

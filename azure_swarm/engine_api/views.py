@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Generic, TypeVar, cast
 
 from azure_swarm import values
-from azure_swarm.engine_api import automation
+from azure_swarm.engine_api import automation, routing
 
 ApiObject = Mapping[str, Any]
 """A service, task or node as the Engine API returns it."""
@@ -166,6 +166,11 @@ class Service:
     def get_reserved(self, key: str) -> int:
         """Return what each task reserves of `NanoCPUs` or `MemoryBytes`."""
         return int(self.reservations.get(key) or 0)
+
+    @property
+    def backend_ports(self) -> str:
+        """The ports at which the routes of sites reach it, separated by spaces."""
+        return str(self.labels.get(routing.PORTS_LABEL, ""))
 
     def copy_with(self, field: str, value: Any) -> dict[str, Any]:
         """Return a shallow copy of the spec with another value in its tasks' template."""

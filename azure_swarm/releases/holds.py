@@ -144,7 +144,12 @@ def _extend(
         return None
 
     rejected = [
-        dataclasses.replace(version, hashes=wanted.hashes, values=wanted.values)
+        dataclasses.replace(
+            version,
+            hashes=wanted.hashes,
+            values=wanted.values,
+            backend_ports=wanted.backend_ports,
+        )
         for version in model.rejected
     ]
     if earlier := stored.holds.get(member.name):

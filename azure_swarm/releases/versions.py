@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
 from azure_swarm import values
-from azure_swarm.engine_api import ApiObject, Service, comparison
+from azure_swarm.engine_api import ApiObject, Service, comparison, routing
 
 Parts = Mapping[str, Any]
 """Values by the name of their part. None stands for a part that is absent."""
@@ -22,6 +22,7 @@ Configs = Mapping[str, Mapping[str, Any]]
 PINNED_DIGEST = "IMAGE_DIGEST=pinned"
 """A service with this variable gets the digest of its image as the value."""
 
+BACKEND_PORT = "backend port"
 _VARIABLE = "variable "
 _CONFIG = "config "
 _COMMANDS = {"Command": "entrypoint", "Args": "command", "Healthcheck": "health check"}
@@ -42,6 +43,7 @@ _IGNORED_PATHS = (
     *(f"TaskTemplate.ContainerSpec.{field}" for field in RESTORED_FIELDS),
     *(f"TaskTemplate.ContainerSpec.Sysctls.{key}" for key in comparison.KEEPALIVE),
     "Labels.com.docker.stack.image",
+    f"Labels.{routing.PORTS_LABEL}",
     "TaskTemplate.ForceUpdate",
 )
 _HASH_DIGITS = 16
@@ -62,6 +64,11 @@ class Version:
     """The hash of every part."""
     values: Parts = dataclasses.field(default_factory=dict, repr=False)
     """The parts that a rollback can restore. Parts with secret values are left out."""
+    backend_ports: str = ""
+    """The ports that its routes lead to; empty if it has no routes, or 0.3.0 deployed it.
+
+    This part has no hash, because 0.3.0 would take an unknown hash for a fix.
+    """
     is_retriable: bool = False
     """Whether a hold rejects this version only until the next promotion."""
 
@@ -102,21 +109,25 @@ class Version:
         if not self.hashes or not other.hashes:
             return []
         parts = sorted({*self.hashes, *other.hashes})
-        return [
+        changed = [
             part for part in parts if self.hashes.get(part) != other.hashes.get(part)
         ]
+        if routing.match_ports(self.backend_ports.split(), other.backend_ports.split()):
+            changed.append(BACKEND_PORT)
+        return changed
 
     def can_restore(self, part: str) -> bool:
         """True if a rollback can restore a spec field: its value was recorded, or it was unset."""
         return part in self.values or part not in self.hashes
 
     def list_restorable(self, other: "Version") -> Parts:
-        """Return the commands, variables and configs to set when rolling back to this version.
+        """Return the parts to set when rolling back to this version.
 
         Only values that differ in the `other` version are included. None means removal.
         """
+        known = {**self.values, BACKEND_PORT: self.backend_ports}
         return {
-            part: self.values.get(part)
+            part: known.get(part)
             for part in self.list_changes(other)
             if self.can_restore(part) and other.can_restore(part)
         }
@@ -133,7 +144,8 @@ class Version:
         return dataclasses.replace(
             target,
             hashes=_drop_absent({**self.hashes, **hashes}),
-            values=_drop_absent({**self.values, **parts}),
+            values=_drop_absent({**self.values, **parts, BACKEND_PORT: None}),
+            backend_ports=parts.get(BACKEND_PORT, self.backend_ports),
         )
 
 
@@ -167,7 +179,8 @@ def make_version(
             others[_OTHER_PARTS[prefix]][path] = value
 
     hashes = {part: make_hash(value) for part, value in (parts | others).items()}
-    return Version(Service(spec).image, "", hashes, restorable)
+    service = Service(spec)
+    return Version(service.image, "", hashes, restorable, service.backend_ports)
 
 
 def list_secret_parts(
@@ -204,11 +217,11 @@ def replace_parts(
     parts: Parts,
     identify: Callable[[Mapping[str, Any]], Mapping[str, Any]],
 ) -> dict[str, Any]:
-    """Return a copy of a ServiceSpec with the given commands, variables and configs replaced.
+    """Return a copy of a ServiceSpec with the given restorable parts replaced.
 
     `identify` returns the ConfigID and ConfigName of the config with a given content.
     """
-    service = Service(spec)
+    service = Service(replace_backend_ports(spec, parts.get(BACKEND_PORT, "")))
     variables = [one for one in service.environment if _name_variable(one) not in parts]
     configs = [one for one in service.configs if _name_config(one) not in parts]
     for part, value in _drop_absent(parts).items():
@@ -221,6 +234,12 @@ def replace_parts(
     container["Configs"] = configs or None
     container |= {key: parts[part] for key, part in _COMMANDS.items() if part in parts}
     return service.copy_with("ContainerSpec", _drop_absent(container))
+
+
+def replace_backend_ports(spec: ApiObject, ports: str) -> ApiObject:
+    """Return a ServiceSpec with other backend ports; unchanged if `ports` is empty."""
+    labels = {**Service(spec).labels, routing.PORTS_LABEL: ports}
+    return {**spec, "Labels": labels} if ports else spec
 
 
 def replace_image(spec: ApiObject, image: str) -> dict[str, Any]:

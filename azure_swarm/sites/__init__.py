@@ -13,6 +13,7 @@ protection   finds the routers that would be less protected than in Traefik
 routes       leads, and adds the routes that every cluster needs
 branches     turns finished routes into those of a branch, which run beside them
 
+`transition` combines live and declared routes during an update.
 `socket_proxies` recognizes the proxies of files that cannot work on several hosts.
 """
 

@@ -24,7 +24,7 @@ _REQUIRED = {
     "redirectScheme": "scheme",
     "retry": "attempts",
 }
-_GUARD = re.compile(
+GUARD = re.compile(
     r"\w+auth|ip\w+list|ratelimit|inflightreq|encodedchar|plugin|buffering\.max"
     r"|headers\.allowedhosts",
     re.IGNORECASE,
@@ -89,7 +89,7 @@ class Backends:
         found = self.list_named("middlewares", name)
         if not found or name in seen:
             return {name}
-        if any(map(_GUARD.match, found[0].labels)):
+        if any(map(GUARD.match, found[0].labels)):
             return {found[0].name}
         return self.list_guards(found[0], [*seen, name])
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import functools
 import ipaddress
 import itertools
 import json
@@ -57,6 +58,13 @@ def read(text: str, syntax: str) -> Rule:
     if parser.tokens:
         raise parser.refuse("&& or ||")
     return Rule(written, sorted(places))
+
+
+@functools.cache
+def list_places(text: str) -> _Places:
+    """List the host names and paths of a `Rule`'s text, which may exceed a label's limits."""
+    _, places = _Parser(list(_TOKEN.finditer(text)), "").read_alternatives()
+    return places
 
 
 def replace_hosts(text: str, others: Mapping[str, str]) -> str:

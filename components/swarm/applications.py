@@ -1,6 +1,7 @@
 """Reads and validates all applications of a cluster before any resource is created."""
 
 import dataclasses
+import json
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
@@ -28,8 +29,8 @@ from azure_swarm.components.swarm import (
 )
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import env_sources, stand_ins
-from azure_swarm.engine_api import Service, databases, mounts
-from azure_swarm.releases import requests
+from azure_swarm.engine_api import Service, databases, mounts, routing
+from azure_swarm.releases import requests, versions
 
 READY_LABEL = "azure-swarm.ready"
 _LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
@@ -276,9 +277,10 @@ def join_proxies(
     """Attach every service that is the target of a route to the reverse proxies' network.
 
     The services have no alias on that network, so a short name such as `web` never resolves
-    to another application's service.
+    to another application's service. Each gets a label with the ports that routes lead to.
     """
     target = f"net:{sites.NETWORK}"
+    ports = routing.index_ports(json.dumps(routes.http))
     for model in models.values():
         for spec in model.services.values():
             service = Service(spec)
@@ -286,6 +288,8 @@ def join_proxies(
             if service.name in routes.services and target not in targets:
                 networks = [*service.networks, {"Target": target}]
                 spec.update(service.copy_with("Networks", networks))
+            label = " ".join(ports.get(service.name, ()))
+            spec.update(versions.replace_backend_ports(spec, label))
 
 
 def list_published_ports(models: Mapping[str, compose.StackSpec]) -> list[int]:

@@ -16,7 +16,7 @@ from azure_swarm.operate.deployment import (
     swarm_list,
 )
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.releases import holds, record
+from azure_swarm.releases import holds, record, versions
 
 COMMAND = declarations.COMMANDS["rollback"]
 
@@ -78,7 +78,8 @@ def run(
     swarm_list.write(stack, planner.record, planner.survey.list_one_off())
     errors = rollback.update_services()
     # The refresh also clears the markers that flag services as unfinished in the state.
-    code = repairs.refresh(stack, [urns[name] for name in urns if name not in errors])
+    updated = [urns[name] for name in urns if name not in errors]
+    code = repairs.refresh(stack, updated + rollback.list_rerouted())
     _require_success(plan, errors, planner.record.suggest_deployment(stack.hints))
     if code == 0:
         _show_result(stack, plan, planner.record)
@@ -103,6 +104,7 @@ def _summarize(stack: Stack, plan: rollback_plans.Plan) -> image_plans.Plan:
     remarks += [
         "Data, mounts and secret values are not rolled back.",
         *plan.left.values(),
+        *_describe_routes(stack, plan),
     ]
     oldest = min(plan.targets.values(), key=lambda release: release.number)
     if not all(version.hashes for version in oldest.services.values()):
@@ -110,6 +112,24 @@ def _summarize(stack: Stack, plan: rollback_plans.Plan) -> image_plans.Plan:
     if changed := history.list_changed_settings(stack, oldest.origin):
         remarks.append(f"Settings that have changed since then: {', '.join(changed)}.")
     return image_plans.Plan(image_plans.list_digests(images), times, "\n".join(remarks))
+
+
+def _describe_routes(stack: Stack, plan: rollback_plans.Plan) -> list[str]:
+    """Announce the downtime of a restored backend port, and warn of a port that is unknown."""
+    routed = {site["service"] for site in stack.outputs.get("sites", ())}
+    lines = []
+    for name, step in plan.steps.items():
+        if versions.BACKEND_PORT in step.parts:
+            lines.append(f"The site of {name} is down while its port changes.")
+        elif name in routed and not step.release.services[name].backend_ports:
+            lines.append(
+                f"Warning: release {step.release.number} has no record of the backend port "
+                f"of {name}. If that port has changed, the site responds with 502 until you "
+                f"restore it in the compose file and run '{stack.hints.make('up')}'."
+            )
+    if routed & plan.steps.keys():
+        lines.append("Sites keep their current host names, paths and access control.")
+    return lines
 
 
 def _require_success(

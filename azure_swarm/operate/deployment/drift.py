@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import hints, operate, values
+from azure_swarm.engine_api import routing
 from azure_swarm.operate.deployment import refreshes
 from azure_swarm.operate.stack import pulumi_cli, state, takeover
 from azure_swarm.operate.stacks import Stack
@@ -163,6 +164,11 @@ def _list_changes(step: _Object, ignored: Sequence[str]) -> dict[str, str]:
 
     old = step["old"].get("inputs") or {}
     new = step["new"].get("inputs") or {}
+    if old.get("name") == routing.SERVICE:
+        ignored = [
+            *ignored,
+            f"spec.{routing.CONFIGS}",
+        ]  # Interim routes are our own change.
     visible = values.changed_paths(old, new)
     kinds = {
         path: kind.removesuffix("-replace")

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.engine_api import ApiObject, Service, names
+from azure_swarm.engine_api import ApiObject, Service, names, routing
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import rollback_plans
 from azure_swarm.operate.hosts import data_guard
@@ -129,6 +129,17 @@ class Rollback:
         self._stack.connect(update)
         return errors
 
+    def list_rerouted(self) -> list[str]:
+        """List the URN of the service with the routes, if the rollback changes a port in them."""
+        if not any(
+            versions.BACKEND_PORT in step.parts for step in self._steps.values()
+        ):
+            return []
+        entries = state.list_current(self._stack.export, release_state.SERVICE)
+        return [
+            one["urn"] for one in entries if one["inputs"]["name"] == routing.SERVICE
+        ]
+
     def _open(self, hosts: Hosts) -> SwarmClientSource:
         swarm = self._stack.swarm
         allowed = options.Options(
@@ -180,7 +191,7 @@ class Rollback:
         entry: release_state.Entry,
         step: rollback_plans.Step,
     ) -> None:
-        """Restore a live service's image, commands, variables and configs, and keep the rest."""
+        """Restore a live service's image and the step's parts, and keep the rest."""
         context = _make_context(entry)
         try:
             found = await provider.read(

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from azure_swarm import arm
 from azure_swarm.arm import catalogue, costs
-from azure_swarm.engine_api import Service, automation
+from azure_swarm.engine_api import Service, automation, routing
 from azure_swarm.operate.display import service_changes, tokens
 from azure_swarm.operate.stack import events, state
 
@@ -46,14 +46,20 @@ class Cost:
 
 
 def predict_downtime(steps: _Steps) -> dict[str, str]:
-    """Return the reason for each expected outage, by service, port or resource name."""
+    """Return the reason for each expected outage, by service, port, host or resource name."""
     nodes = [step for step in steps if step.token == tokens.NODE and step.old]
     drained = ", ".join(sorted(node.name for node in nodes if _is_drained(node)))
     downtime = dict.fromkeys(_list_moved_ports(steps), "It moves to another service.")
     for step in steps:
         if step.token == tokens.SERVICE:
             name = step.old.get("name", step.name)
-            downtime[name] = _explain_outage(step, len(nodes), drained)
+            outage = _explain_outage(step, len(nodes), drained)
+            downtime[name] = _explain_port_change(step) or outage
+        elif step.token == tokens.SITES:
+            removed = {*step.old.get("names", ())} - {*step.new.get("names", ())}
+            downtime |= dict.fromkeys(
+                removed, "The sites no longer serve this host name."
+            )
         elif step.token in _ENTRY_POINTS and step.operation == "replace":
             downtime[step.name] = "Traffic through it stops while it is replaced."
 
@@ -61,7 +67,21 @@ def predict_downtime(steps: _Steps) -> dict[str, str]:
         if step.token == tokens.DISK and _is_moved(step):
             for name in step.old["services"]:
                 downtime[name] = "It stops while the data disk moves."
+    # The proxies keep their routes and certificates while this service is down.
+    downtime.pop(routing.SERVICE, None)
     return {name: reason for name, reason in sorted(downtime.items()) if reason}
+
+
+def _explain_port_change(step: events.Step) -> str:
+    old = Service(step.old.get("spec"))
+    new = Service(step.new.get("spec"))
+    # A service of 0.3.0 has only Traefik's own labels.
+    labels = {**old.container.get("Labels", {}), **old.labels}
+    written = {labels[key] for key in labels if key.lower().endswith(".server.port")}
+    before = old.backend_ports.split() or sorted(written)
+    moved = routing.match_ports(before, new.backend_ports.split())
+    ports = " and ".join(f"from {port} to {moved[port]}" for port in moved)
+    return f"Its site is down while its port changes {ports}." if moved else ""
 
 
 def _list_moved_ports(steps: _Steps) -> list[str]:

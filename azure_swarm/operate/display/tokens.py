@@ -4,6 +4,7 @@ from azure_swarm.operate.stack import events, state
 
 STACK = "pulumi:pulumi:Stack"
 IMAGE = "azure-swarm:components:ContainerImage"
+SITES = "azure-swarm:components:Sites"
 BUILD = "docker:index/remoteImage:RemoteImage"
 PUSH = "docker:index/registryImage:RegistryImage"
 COPY = "swarm:index:ImageCopy"

@@ -20,6 +20,7 @@ from azure_swarm.engine_api import (
     disk,
     mounts,
     rollout_status,
+    routing,
 )
 from azure_swarm.engine_api.nodes import has_expired, read_hostname, read_node
 from azure_swarm.operate import messages
@@ -481,6 +482,13 @@ def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
             continue
 
         spec = comparison.defer_keepalive(spec, running[name])
+        if name == routing.SERVICE:
+            # Interim routes are our own change.
+            container = {
+                **Service(spec).container,
+                "Configs": Service(running[name]).configs,
+            }
+            spec = Service(spec).copy_with("ContainerSpec", container)
         unnamed = dict(running[name])
         del unnamed["Name"]
         live = comparison.normalize(spec, unnamed)

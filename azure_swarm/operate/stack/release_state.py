@@ -134,11 +134,12 @@ def list_last_built(
 
 
 def _merge_live(stated: ApiObject, live: ApiObject) -> ApiObject:
-    """Overlay a running service's image, commands, variables and configs on its stored spec."""
+    """Overlay a running service's image and restorable parts on its stored spec."""
     container = dict(Service(stated).container)
     actual = comparison.normalize(container, Service(live).container, "ContainerSpec")
     container |= {field: actual.get(field) for field in versions.RESTORED_FIELDS}
     container["Image"] = Service(live).image
+    stated = versions.replace_backend_ports(stated, Service(live).backend_ports)
     return Service(stated).copy_with("ContainerSpec", container)
 
 

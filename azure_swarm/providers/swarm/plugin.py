@@ -9,7 +9,7 @@ from azure_swarm import ssh
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain, provider, server
 from azure_swarm.providers.swarm import options
-from azure_swarm.providers.swarm.services import images
+from azure_swarm.providers.swarm.services import images, live_routes
 from azure_swarm.providers.swarm.transport import image_configs, resource_manager
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -198,6 +198,8 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
             "swarm:index:inspectImage": inspect_image,
             "swarm:index:listImageVolumes": image_configs.list_volumes,
             "swarm:index:listImageWorkdirs": image_configs.list_workdirs,
+            "swarm:index:readRoutes": functools.partial(live_routes.read, source),
+            "swarm:index:writeRoutes": functools.partial(live_routes.write, source),
         },
         close=connections.close,
         adopts=True,

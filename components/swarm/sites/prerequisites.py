@@ -11,7 +11,7 @@ from azure_swarm import compose, sites, wording
 from azure_swarm.components import inputs, last_update
 from azure_swarm.components.azure import dns
 from azure_swarm.components.swarm import swarm_cluster
-from azure_swarm.components.swarm.sites import built_in
+from azure_swarm.components.swarm.sites import built_in, route_changes
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.sites import rules
 
@@ -46,6 +46,8 @@ class Sites(pulumi.ComponentResource):
 
     routes: sites.Routes
     """The proxy routes that the applications' Traefik labels define."""
+    change: route_changes.RouteChange
+    """The steps from the live routes to `routes`."""
     networks: dict[str, pulumi.Output[str]]
     """The ids of the networks that applications share with the proxies, by name."""
     secrets: dict[str, pulumi.Output[str]]
@@ -83,7 +85,9 @@ class Sites(pulumi.ComponentResource):
         public = dict(args["model"].networks["public"])
         public_args: sdk.NetworkArgs = {"name": public.pop("Name"), "spec": public}
         network = sdk.Network(f"{name}_public", public_args, on_swarm)
-        self.networks = {sites.NETWORK: network.network_id}
+        self.change = route_changes.RouteChange(cluster, args["model"])
+        # Every routed service needs this ID, so no new code starts before its protection.
+        self.networks = {sites.NETWORK: network.network_id.apply(self.change.protect)}
 
         # Treat external networks as if they were created by hand: reuse them if they exist,
         # and never delete them.

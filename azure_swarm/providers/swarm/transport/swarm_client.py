@@ -72,6 +72,8 @@ class SwarmClient:
         self.leaving: frozenset[str] = frozenset()
         # Held while a service stops other services to take over their data.
         self.data_lock = asyncio.Lock()
+        # Held while a service changes the routes that all sites share.
+        self.routes_lock = asyncio.Lock()
         # When this run first saw each node serve, for `successors.Ages`.
         self.first_seen: dict[tuple[str, str], float] = {}
         # The managers that may still be in the swarm although the last search failed.

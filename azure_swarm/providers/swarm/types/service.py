@@ -15,6 +15,7 @@ from azure_swarm.engine_api import (
     names,
     platforms,
     rollout_status,
+    routing,
     views,
 )
 from azure_swarm.providers import kit
@@ -24,6 +25,7 @@ from azure_swarm.providers.swarm.services import (
     convergence,
     explanations,
     images,
+    live_routes,
     networks,
     placement,
     ports,
@@ -235,6 +237,10 @@ class Service(kit.ResourceType):
                 changed[_PLACEMENT] = kit.Change(kit.ChangeKind.UPDATE)
             if await restart_stopped.was_down(client, resource_id):
                 changed[_FORCED] = kit.Change(kit.ChangeKind.UPDATE)
+            if state["name"] == routing.SERVICE and await live_routes.are_interim(
+                client
+            ):
+                changed[f"spec.{routing.CONFIGS}"] = kit.Change(kit.ChangeKind.UPDATE)
             return changed | ports.find_losses(spec, live, nodes)
 
         deletion = await objects.find_deletion(
@@ -608,6 +614,7 @@ class Service(kit.ResourceType):
                 history=previous.history,
                 secrets=context.secrets,
             )
+            await live_routes.follow(client, inputs["name"], spec)
         except (kit.ResourceError, asyncio.CancelledError) as error:
             # The swarm already has the new spec, so the next `up` must update the service
             # even if the user reverts the edit.

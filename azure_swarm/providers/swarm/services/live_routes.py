@@ -1,0 +1,114 @@
+"""Reads and replaces the routes of the running proxies (docs/adr/releases.md)."""
+
+import base64
+from typing import Any
+
+from azure_swarm import values
+from azure_swarm.engine_api import ApiObject, Service, names, rollout_status, routing
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.services import convergence
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+    ignore_missing,
+)
+
+_SECONDS = 120
+
+
+async def read(source: SwarmClientSource, args: kit.Plain) -> kit.Plain:
+    """Implement the function `readRoutes`, which returns `routes` and each service's `ports`.
+
+    With the argument `preview`, an unreachable swarm is not an error.
+    """
+
+    async def ask(client: SwarmClient) -> kit.Plain:
+        services = map(Service, await client.request("GET", "/services"))
+        ports = {service.name: service.backend_ports.split() for service in services}
+        return {"routes": values.Secret(await _read(client)), "ports": ports}
+
+    if args["preview"]:
+        return await source.try_read(ask) or {}
+    return await ask(source.get())
+
+
+async def write(source: SwarmClientSource, args: kit.Plain) -> kit.Plain:
+    """Implement the function `writeRoutes`, which takes `routes`, and may return an `error`."""
+    try:
+        await _write(source.get(), args["routes"])
+    except kit.ResourceError as error:
+        return {"error": str(error)}
+    return {}
+
+
+async def follow(client: SwarmClient, name: str, spec: ApiObject) -> None:
+    """Point a converged service's routes to its ports, or mark interim routes for deletion."""
+    if name == routing.SERVICE:
+        configs = await _index_configs(client)
+        client.superseded |= {f"/configs/{one}" for one in configs.values()}
+    elif ports := Service(spec).backend_ports.split():
+        async with client.routes_lock:
+            routes = await _read(client)
+            if (moved := routing.move_ports(routes, {name: ports})) != routes:
+                await _write(client, moved)
+
+
+async def are_interim(client: SwarmClient) -> bool:
+    """True if the proxies have interim routes, instead of those that the program declares."""
+    mount = _find_mount(await _find_service(client))
+    return str(mount.get("ConfigName")).startswith(routing.INTERIM)
+
+
+async def _read(client: SwarmClient) -> str:
+    mount = _find_mount(await _find_service(client))
+    if not mount:
+        return ""
+    config = await client.request("GET", f"/configs/{mount['ConfigID']}")
+    return base64.b64decode(config["Spec"]["Data"]).decode()
+
+
+async def _write(client: SwarmClient, routes: str) -> None:
+    """Replace the routes. The service's monitoring period lets every proxy fetch them."""
+    service = await _find_service(client)
+    tasks = await convergence.list_tasks(client, {"service": [service["ID"]]})
+    # A killed update may have written these routes without waiting for them.
+    is_updating = rollout_status.get_update_state(service) == "updating"
+    if routes != await _read(client):
+        name = names.add_hash(routing.INTERIM, routes)
+        config_id = (await _index_configs(client)).get(name)
+        if config_id is None:
+            body = {"Name": name, "Data": base64.b64encode(routes.encode()).decode()}
+            config_id = (await client.request("POST", "/configs/create", body=body))[
+                "ID"
+            ]
+        await client.change(
+            f"/services/{service['ID']}",
+            lambda spec: _find_mount(spec).update(ConfigID=config_id, ConfigName=name),
+        )
+    elif not (is_updating and await are_interim(client)):
+        return
+    await convergence.wait_until_complete(
+        client,
+        routing.SERVICE,
+        service["ID"],
+        rollout_status.make_baseline(tasks),
+        seconds=_SECONDS,
+        progress=lambda _text: None,
+    )
+
+
+async def _index_configs(client: SwarmClient) -> dict[str, str]:
+    return {
+        config["Spec"]["Name"]: config["ID"]
+        for config in await client.request("GET", "/configs")
+        if config["Spec"]["Name"].startswith(f"{routing.INTERIM}-")
+    }
+
+
+async def _find_service(client: SwarmClient) -> Any:
+    return await ignore_missing(client.request("GET", f"/services/{routing.SERVICE}"))
+
+
+def _find_mount(service: ApiObject | None) -> Any:
+    mounts = Service(service).configs
+    return next((one for one in mounts if one["File"]["Name"] == routing.FILE), {})

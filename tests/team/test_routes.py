@@ -1,0 +1,210 @@
+"""Routes are released and rolled back together with their services."""
+
+from unittest import mock
+
+import pytest
+
+from azure_swarm.releases import versions
+from tests.doubles import memory_tasks
+from tests.team import proxy
+from tests.team.lab import FAST
+
+_URL = "https://web.acme.com"
+_PLAIN_UP = "up -s dev --yes --skip-preview"
+_LOGIN = {"basicAuth"}
+
+
+def site(name, port=80, private=None, host=None):
+    rule = f"Host(`{host or name}.acme.com`)"
+    labels = {
+        f"routers.{name}.rule": rule,
+        f"services.{name}.loadbalancer.server.port": str(port),
+    }
+    if private:
+        labels |= {
+            f"routers.{name}-staff.rule": f"{rule} && PathPrefix(`{private}`)",
+            f"routers.{name}-staff.middlewares": "staff",
+            "middlewares.staff.basicauth.users": "${STAFF}",
+        }
+    labels = {f"traefik.http.{key}": value for key, value in labels.items()}
+    return {"build": name, "labels": labels, "deploy": FAST}
+
+
+def start(lab, **web):
+    ada = lab.start({"web": site("web", **web)})
+    ada.set("dev", sites="true", publicPorts=[80, 443])
+    ada.must("pulumi config set variables.STAFF ann:MARKER --path --secret")
+    commit(ada, "v1", **web)
+    ada.must("up --yes")
+    return ada
+
+
+def commit(ada, version, wiki="v1", **web):
+    ada.compose({"web": site("web", **web), "wiki": site("wiki")})
+    ada.code(version)
+    ada.code(wiki, "wiki")
+    ada.commit()
+
+
+def list_private(lab):
+    return [path for path in ("/", "/a", "/b") if proxy.request(lab, _URL + path)[1]]
+
+
+def watch_starts(lab):
+    """Return a list that gets the private paths whenever a task of `web` starts."""
+    seen = []
+    start_task = memory_tasks._start
+
+    def watch(task, fault):
+        if task["Name"].startswith("notes_web."):
+            seen.append(list_private(lab))
+        return start_task(task, fault)
+
+    lab.enter_context(mock.patch.object(memory_tasks, "_start", watch))
+    return seen
+
+
+@pytest.fixture(params=["fast_lab", pytest.param("lab", marks=pytest.mark.long)])
+def any_lab(request):
+    return request.getfixturevalue(request.param)
+
+
+def test_routes_follow_their_service_although_another_service_fails(any_lab):
+    ada = start(any_lab, private="/a")
+    seen = watch_starts(any_lab)
+    commit(ada, "v2", wiki="broken", port=81, private="/b")
+
+    failed = ada.pulumi(f"{_PLAIN_UP} --continue-on-error")
+
+    assert failed.code != 0
+    assert "MARKER" not in failed.text
+    assert seen == [["/a", "/b"]]
+    assert list_private(any_lab) == ["/b"]
+    assert proxy.request(any_lab, _URL) == ("notes_web:81", set())
+
+    # Pulumi's state still has the routes of v1.
+    commit(ada, "v1", private="/a")
+    assert ada.pulumi(_PLAIN_UP).code == 0
+
+    assert list_private(any_lab) == ["/a"]
+    assert proxy.request(any_lab, _URL) == ("notes_web:80", set())
+    assert "sites_interim" not in str(
+        any_lab.machines["dev"].swarm.objects.stored["configs"]
+    )
+
+
+def test_a_rollback_restores_the_port_and_keeps_the_protection(any_lab):
+    ada = start(any_lab)
+    commit(ada, "v2", port=81, private="/a")
+    ada.must("up --yes")
+
+    rollback = ada.must("rollback --yes")
+
+    assert "The site of notes_web is down while its port changes." in rollback.text
+    assert "no record" not in rollback.text
+    assert proxy.request(any_lab, f"{_URL}/a") == ("notes_web:80", _LOGIN)
+
+    commit(ada, "v2", port=81)
+    held = ada.pulumi(_PLAIN_UP)
+
+    assert held.code == 0
+    assert "'notes_web' keeps its routes" in held.text
+    assert proxy.request(any_lab, f"{_URL}/a") == ("notes_web:80", _LOGIN)
+
+
+@pytest.mark.long
+def test_a_held_service_gets_a_new_host_name_and_its_fix_gets_the_new_port(lab):
+    ada = start(lab, private="/a")
+    commit(ada, "v2", port=81, private="/a")
+    released = ada.must("up --yes")
+    ada.must("rollback --yes")
+    commit(ada, "v2", port=81, private="/a", host="new")
+
+    renamed = ada.must("up --yes")
+
+    assert "its port changes from 80 to 81" in released.text
+    assert "web.acme.com: The sites no longer serve" in renamed.text
+    assert proxy.request(lab, "https://new.acme.com/a") == ("notes_web:80", _LOGIN)
+    assert "No changes" in ada.must("preview").text
+
+    commit(ada, "v3", port=81, private="/a", host="new")
+    ada.must("up notes --yes")
+
+    assert proxy.request(lab, "https://new.acme.com/a") == ("notes_web:81", _LOGIN)
+    assert "DRIFT" not in ada.run("status").text
+    ada.must("drift")
+
+
+@pytest.mark.long
+def test_a_restored_service_keeps_its_port_and_its_protection(lab):
+    ada = start(lab, private="/a")
+    commit(ada, "broken", port=81, private="/b")
+
+    failed = ada.pulumi(_PLAIN_UP)
+    interim = proxy.read_file(lab)
+    repeated = ada.run("up --yes")
+
+    assert failed.code != 0
+    assert repeated.code != 0
+    assert "Traceback" not in failed.text + repeated.text
+    assert list_private(lab) == ["/a", "/b"]
+    assert proxy.request(lab, _URL) == ("notes_web:80", set())
+    assert proxy.read_file(lab) == interim
+
+
+@pytest.mark.long
+def test_new_code_does_not_start_if_its_protection_cannot(any_lab):
+    ada = start(any_lab)
+    commit(ada, "v2", private="/a")
+    any_lab.fails = lambda container: "sites_interim" in str(container)
+
+    failed = ada.run("up --yes")
+
+    assert failed.code != 0
+    assert "the routes could not be changed" in failed.text
+    assert any_lab.running()["web"] == "v1"
+
+    any_lab.fails = lambda container: False
+    ada.must("up --yes")
+
+    assert list_private(any_lab) == ["/a"]
+
+
+@pytest.mark.long
+def test_a_service_that_a_failed_migration_skipped_is_held_with_its_port(fast_lab):
+    ada = start(fast_lab)
+    jobs = {
+        "migrate": {"build": "web", "command": ["migrate"]},
+        "worker": {"build": "web"},
+    }
+    after = {"depends_on": {"migrate": {"condition": "service_completed_successfully"}}}
+    ada.compose({"web": site("web") | after, **jobs})
+    ada.release("v2")
+    ada.compose({"web": site("web", port=81) | after, **jobs})
+    ada.code("v3")
+    fast_lab.fails = lambda container: container.get("Args") == ["migrate"]
+    assert ada.run("up --yes").code != 0
+
+    ada.must("rollback --yes")
+    ada.must("up --yes")
+
+    assert fast_lab.running()["web"] == "v2"
+    assert proxy.request(fast_lab, _URL) == ("notes_web:80", set())
+
+
+def test_an_unrecorded_port_changes_no_service_and_a_rollback_warns_of_it(fast_lab):
+    with mock.patch.object(versions, "replace_backend_ports", lambda spec, _: spec):
+        ada = start(fast_lab)
+    before = str(fast_lab.specs())
+    assert ada.pulumi(_PLAIN_UP).code == 0
+    assert str(fast_lab.specs()) == before
+    commit(ada, "v2", port=81)
+    ada.pulumi(_PLAIN_UP)
+
+    rollback = ada.must("rollback --yes")
+    commit(ada, "v2", port=80)
+    ada.must("up --yes")
+
+    assert "release 1 has no record of the backend port of notes_web" in rollback.text
+    assert fast_lab.running()["web"] == "v1"
+    assert proxy.request(fast_lab, _URL) == ("notes_web:80", set())
