@@ -195,8 +195,7 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
         elif keyword in ("COPY", "ADD"):
             # The builder accepts quotes that a shell does not.
             with contextlib.suppress(ValueError):
-                stage.copies += tuple(_list_copies(arguments, stage, stages, build))
-                stage.artifacts += tuple(_list_artifacts(arguments, stage, stages))
+                _add_copy(arguments, stage, stages, build)
     return stages.get(build.target.lower(), stage)
 
 
@@ -206,49 +205,37 @@ def _split_paths(arguments: str, stage: Stage) -> list[str]:
     return [_expand(str(word), stage.variables) for word in words]
 
 
-def _list_copies(
+def _add_copy(
     arguments: str,
     stage: Stage,
     stages: Mapping[str, Stage],
     build: conversion.Build,
-) -> Iterator[Copy]:
-    """List the paths of the build context that a `COPY` or `ADD` brings into a stage."""
+) -> None:
+    """Record the paths that a `COPY` or `ADD` brings into a stage."""
     *sources, destination = _split_paths(_FLAGS.sub("", arguments), stage)
     target = _normalize(posixpath.join(stage.workdir, destination))
     origin = re.search(r"--from=(\S+)", arguments)
     for source in map(_normalize, sources):
-        if origin:
-            copies = stages.get(origin[1].lower(), Stage()).copies
-            yield from follow(copies, "/" / source, target)
-            continue
-        source = source.relative_to(source.anchor)
-        is_into_folder = destination.endswith(("/", "."))
-        if is_into_folder and not os.path.isdir(build.context / source):
-            yield Copy(source, target / source.name)
-        else:
-            yield Copy(source, target)
+        if not origin:
+            source = source.relative_to(source.anchor)
+            is_file = not os.path.isdir(build.context / source)
+            name = source.name if is_file and destination.endswith(("/", ".")) else ""
+            stage.copies += (Copy(source, target / name),)
+        elif other := stages.get(origin[1].lower()):
+            copies = tuple(follow(other.copies, "/" / source, target))
+            originals = {copy.source for copy in copies}
+            is_bare = _is_bare_folder(other, source.name)
+            artifact = Artifact(target, originals, _list_inputs(other), is_bare)
+            stage.copies += copies
+            stage.artifacts += (artifact,)
 
 
-def _list_artifacts(
-    arguments: str, stage: Stage, stages: Mapping[str, Stage]
-) -> Iterator[Artifact]:
-    """List the paths that a `COPY` takes from another stage."""
-    origin = re.search(r"--from=(\S+)", arguments)
-    other = stages.get(origin[1].lower()) if origin else None
-    if other is None:
-        return
-    *sources, destination = _split_paths(_FLAGS.sub("", arguments), stage)
-    target = _normalize(posixpath.join(stage.workdir, destination))
-    inputs = {copy.source for copy in other.copies}
-    inputs.update(*(artifact.inputs for artifact in other.artifacts))
-    for source in map(_normalize, sources):
-        yield Artifact(
-            target,
-            {copy.source for copy in follow(other.copies, "/" / source, target)},
-            # A stage without copies can read the whole context with `RUN --mount`.
-            inputs or {_normalize(".")},
-            _is_bare_folder(other, source.name),
-        )
+def _list_inputs(stage: Stage) -> set[pathlib.PurePosixPath]:
+    """List the paths of the build context that a stage may have compiled."""
+    inputs = {copy.source for copy in stage.copies}
+    inputs.update(*(artifact.inputs for artifact in stage.artifacts))
+    # A stage without copies can read the whole context with `RUN --mount`.
+    return inputs or {_normalize(".")}
 
 
 def _is_bare_folder(stage: Stage, name: str) -> bool:

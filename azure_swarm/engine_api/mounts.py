@@ -132,6 +132,11 @@ def is_anonymous(volume: str) -> bool:
     return _ANONYMOUS.fullmatch(volume) is not None
 
 
+def has_generated_name(service: str, home: homes.Home) -> bool:
+    """True for an anonymous volume or image volume that azure-swarm has named."""
+    return home.data == make_volume_name(service, home.target)
+
+
 def make_volume_name(service: str, target: str) -> str:
     """Return a volume name, such as shop_db.var.lib.mysql, unique to a service's mount path."""
     parts = [part for part in target.split("/") if part]

@@ -4,6 +4,7 @@ Docker fills a volume only from its first image. The result depends on the previ
 which has a hash of the files of that image (docs/adr/volumes.md).
 """
 
+import posixpath
 from collections.abc import Mapping
 from typing import Any, TypedDict
 
@@ -74,13 +75,13 @@ class Guard:
     def _check(self, key: str, path: str, wanted: service_images.Wanted) -> str:
         """Warn about a volume that hides files. Return the refusal, or an empty string."""
         spec = self._model.services[key]
-        volume = mounts.index(spec)[path]["Source"]
-        files = volume_files.VolumeFiles(self._model, key, path, mounts.index(spec))
+        by_path = mounts.index(spec)
+        volume = by_path[path]["Source"]
         first = self.record[volume] = self._recall(key, volume)
-        current = ""
-        if self._is_from_checkout(wanted):
-            mounted = mounts.index(spec).keys() & first["mounts"]
-            current = volume_files.VolumeFiles(self._model, key, path, mounted).hash()
+        files = compared = volume_files.VolumeFiles(self._model, key, path, by_path)
+        if (mounted := by_path.keys() & first["mounts"]) != by_path.keys():
+            compared = volume_files.VolumeFiles(self._model, key, path, mounted)
+        current = compared.hash() if self._is_from_checkout(wanted) else ""
 
         is_new = first["filled"] and self._is_new(key, wanted, first)
         is_hidden = is_new and not (current and current == first["hash"])
@@ -133,14 +134,13 @@ class Guard:
     def _warn_of_unmounted(self, key: str) -> None:
         """Warn if a new `ephemeral` label takes a volume away from a service."""
         spec = self._model.services[key]
-        for path, mount in mounts.index(self._get_deployed(key).source).items():
-            volume = mounts.make_volume_name(spec["Name"], mount["Target"])
-            is_removed = mount.get("Source") == volume and not mounts.has_source(
-                spec, path
-            )
+        for home in homes.list_homes(self._get_deployed(key).source):
+            path = posixpath.normpath(home.target)
+            is_generated = mounts.has_generated_name(spec["Name"], home)
+            is_removed = is_generated and not mounts.has_source(spec, path)
             if is_removed and homes.is_ephemeral(spec, path):
                 self._warn(
-                    f"Service '{spec['Name']}' no longer has the files of volume '{volume}' "
+                    f"Service '{spec['Name']}' no longer has the files of volume '{home.data}' "
                     f"at {path}, except in folders that have their own volume. The files are "
                     "not deleted; docs/data.md#code-in-a-volume says how to get them back."
                 )

@@ -124,7 +124,7 @@ def list_warnings(spec: ApiObject, missing_disk: str) -> Iterator[str]:
         yield f"{risk}, since {reason}{remedy}."
 
     for home in homes.list_off_disk(spec) if Service(spec).is_single else ():
-        is_generated = home.data == mounts.make_volume_name(spec["Name"], home.target)
+        is_generated = mounts.has_generated_name(spec["Name"], home)
         if is_generated and not automation.find_schedule(spec):
             yield (
                 f"is pinned to the host with its volume at {home.target}, so it cannot fail "

@@ -76,8 +76,7 @@ def check_homes(observation: Observation) -> list[Finding]:
         for home in homes.list_at_risk(observation.swarm.complete_mounts(spec)):
             if (name, home.target) in observation.empty_mounts:
                 continue
-            generated = mounts.make_volume_name(name, home.target)
-            data = home.data or generated
+            data = home.data or mounts.make_volume_name(name, home.target)
             if data_loss.is_allowed(data, observation.desired.allow_data_loss):
                 continue
             what = f"Backups do not include {home.title} of service {name}."
@@ -86,7 +85,7 @@ def check_homes(observation: Observation) -> list[Finding]:
                 preview = observation.commands.make("preview")
                 why = f"There is no data disk. '{preview}' shows why"
             why += f". To keep it, {home.advice}{source}."
-            if data == generated:
+            if not home.data or mounts.has_generated_name(name, home):
                 why += f" If its files are disposable, {homes.advise_ephemeral(home.target)}."
             findings.append(Finding(what, why, command))
     return findings

@@ -234,7 +234,7 @@ class Managers:
         removals = "".join(
             f"remove its mount at {home.target}, "
             for home in local
-            if home.data != mounts.make_volume_name(name, home.target)
+            if not mounts.has_generated_name(name, home)
         )
         return (
             f"\n{name} is pinned to {host}, which is down and stores {paths}. If those files "

@@ -5,7 +5,7 @@ import enum
 import math
 from collections.abc import Sequence
 
-from azure_swarm.engine_api import ApiObject, Task, constraints, rollout_status
+from azure_swarm.engine_api import ApiObject, rollout_status
 from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
@@ -59,11 +59,8 @@ def judge_move(
     left = [task for task in alive if task.get("NodeID") == node_id]
 
     move = None
-    # Swarm is about to replace a task that still has an earlier pin.
-    pin = constraints.find_pin(service)
-    fresh = [task for task in alive if constraints.find_pin(Task(task).spec) == pin]
-    if rollout_status.finds_no_node(fresh):
-        homeless = next(task for task in fresh if rollout_status.finds_no_node([task]))
+    if rollout_status.finds_no_node(alive):
+        homeless = next(task for task in alive if rollout_status.finds_no_node([task]))
         move = Move(Outcome.NOWHERE, str(homeless["Status"]["Err"]))
     elif result.verdict is rollout_status.Verdict.FAILED:
         move = Move(Outcome.FAILED, result.text)

@@ -6,7 +6,7 @@ Every rule has a case in tests/unit/providers/membership/planner/.
 
 import dataclasses
 import enum
-from collections.abc import Iterable, Mapping, Sequence, Set
+from collections.abc import Mapping, Sequence, Set
 
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api.nodes import EngineInfo, LocalState, Node, Role
@@ -219,21 +219,6 @@ def list_leftovers(
         return was_ours and _is_obsolete(node, wanted_managers)
 
     return [node for node in nodes if is_leftover(node)]
-
-
-def list_replaced(nodes: Sequence[Node], hosts: Iterable[str]) -> list[Node]:
-    """List the ready nodes that have been replaced by a later generation in `hosts`.
-
-    Such nodes remain when an `up` fails before deleting them.
-    """
-    names = list(hosts)
-    return [
-        node
-        for node in nodes
-        if node.ready
-        and _has_successor(node, names)
-        and not host_names.matches_any(node.hostname, names)
-    ]
 
 
 def _remove_dead(node: Node, snapshot: Snapshot) -> list[Action]:

@@ -5,6 +5,7 @@ from collections.abc import Collection, Mapping
 from typing import Any
 
 from azure_swarm.boot import host_names
+from azure_swarm.engine_api import constraints
 from azure_swarm.engine_api.nodes import LocalState, Role, read_node
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
@@ -20,7 +21,12 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClientSource,
 )
 from azure_swarm.providers.swarm.types import ingress
-from azure_swarm.providers.swarm.volumes import mount_changes, node_data, postgres_files
+from azure_swarm.providers.swarm.volumes import (
+    data_loss,
+    mount_changes,
+    node_data,
+    postgres_files,
+)
 
 _HISTORY = 5
 _LEAVING = "leavingHosts"
@@ -189,9 +195,9 @@ class Swarm(kit.ResourceType):
                     f"The swarm still lists {names}, but their VMs no longer exist. "
                     "Run 'up' to remove these nodes."
                 )
-            replaced = planner.list_replaced(nodes, hosts)
-            ready = {node.hostname for node in nodes if node.ready}
-            if leftovers or replaced or ready.intersection(state.get(_LEAVING, ())):
+            ready = filter(constraints.is_ready, listed)
+            leaving = data_loss.list_leaving(ready, state.get(_LEAVING, ()), hosts)
+            if leftovers or leaving:
                 return True
 
             if inputs["autolock"]:

@@ -13,7 +13,7 @@ import dataclasses
 import posixpath
 import re
 import shlex
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 
 from azure_swarm import hints, wording
 from azure_swarm.boot import host_names
@@ -253,7 +253,9 @@ def list_candidates(facts: Facts, data: str) -> list[str]:
     return facts.list_users(data) or facts.list_holders(data)
 
 
-def list_leaving(nodes: Sequence[ApiObject], before: Specs, after: Specs) -> list[str]:
+def list_leaving(
+    nodes: Iterable[ApiObject], before: Collection[str], after: Collection[str]
+) -> list[str]:
     """List the hosts that leave the swarm when the planned hosts change from `before` to `after`.
 
     Includes earlier generations of a host that a failed `up` left behind. Nodes that were

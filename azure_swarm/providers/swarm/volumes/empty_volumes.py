@@ -65,9 +65,10 @@ def _list_disposable(client: SwarmClient, facts: copies.Facts) -> set[str]:
 
 def _add_advice(facts: copies.Facts, loss: data_loss.Loss) -> data_loss.Loss:
     """Mention the `ephemeral` label if it would remove the volume."""
-    for service in facts.services:
-        for path in mounts.index(service):
-            if loss.data == mounts.make_volume_name(service["Spec"]["Name"], path):
-                advice = f"If its files are disposable, {homes.advise_ephemeral(path)}"
+    for service in map(Service, facts.services):
+        for home in homes.list_homes(service.source):
+            if home.data == loss.data and mounts.has_generated_name(service.name, home):
+                label = homes.advise_ephemeral(home.target)
+                advice = f"If its files are disposable, {label}"
                 return data_loss.Loss(loss.data, f"{loss.text}. {advice}")
     return loss

@@ -121,15 +121,6 @@ def test_what_interrupted_runs_leave_is_found(case):
     assert [node.node_id for node in leftovers] == case["leftovers"]
 
 
-@pytest.mark.parametrize("case", _list_cases("replaced"))
-def test_hosts_that_should_have_left_are_found(case):
-    nodes = [_make_node(node) for node in case["given"]["nodes"]]
-
-    assert [
-        node.node_id for node in planner.list_replaced(nodes, case["given"]["hosts"])
-    ] == case["replaced"]
-
-
 @pytest.mark.parametrize("case", _list_cases("may_leave"))
 def test_a_worker_leaves_or_waits(case):
     given = case["given"]
