@@ -374,6 +374,9 @@ async def _move_pinned(
                     f"Service '{Service(service).name}' saved its first files while it moved. "
                     f"They remain on '{host}', and its new task does not have them."
                 )
+        elif presence.is_lost(move, returns=False):
+            # The drain is canceled, so the service returns to its volumes.
+            await client.change(path, functools.partial(constraints.pin, host=host))
     return presence, move
 
 

@@ -10,6 +10,7 @@ from azure_swarm.engine_api import constraints
 from azure_swarm.engine_api.nodes import Role
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import membership, planner
+from azure_swarm.providers.swarm.services.changes import force_update
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import swarm_provider, virtual_time
 
@@ -201,7 +202,26 @@ def test_a_service_that_fails_elsewhere_returns_to_its_empty_volume():
     with pytest.raises(kit.InitializationFailed, match="would stop healthy tasks"):
         provider.update(provider.join("worker-0"), availability="drain")
 
-    assert _list_hosts(provider) == ["worker-0"]
+    pins = list(map(constraints.find_pin, provider.swarm.objects.list_specs()))
+    assert _list_hosts(provider) == pins == ["worker-0"]
+    provider.swarm.objects.faults.clear()
+    provider.update(provider.join("worker-0"), availability="drain")
+    assert _list_hosts(provider) == ["worker-1"]
+
+
+def test_a_task_that_waits_for_its_paused_host_leaves_an_empty_volume():
+    provider, _ = _make(_VOLUME)
+    _empty_volumes(provider)
+    node = provider.update(provider.join("worker-0"), availability="pause")
+    client = SwarmClient(provider.machines, ["manager-0"])
+    virtual_time.run(client.change(f"/services/{provider.store.id}", force_update))
+    virtual_time.run(_pass_time(provider.machines))
+    assert _list_hosts(provider) == []
+
+    provider.update(node, availability="drain")
+
+    pins = list(map(constraints.find_pin, provider.swarm.objects.list_specs()))
+    assert _list_hosts(provider) == pins == ["worker-1"]
 
 
 def test_files_that_only_the_last_shutdown_saves_are_kept_and_reported(monkeypatch):
