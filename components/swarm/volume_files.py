@@ -38,6 +38,9 @@ class VolumeFiles:
         self._artifacts = [
             one for one in self._stage.artifacts if self._contains(root / one.target)
         ]
+        # The root folder usually receives a single program.
+        folders = {root / one.target for one in self._stage.artifacts} - {_Path("/")}
+        self._is_in_artifact = any(map(self._path.is_relative_to, folders))
 
         copies = dockerfiles.follow(self._copies, self._path, self._path)
         self._sources = self._expand(
@@ -66,7 +69,7 @@ class VolumeFiles:
     @property
     def may_be_generated(self) -> bool:
         """True if a command may put code here, such as compiled assets, which no hash covers."""
-        if self._has_workdir or self._artifacts:
+        if self._has_workdir or self._artifacts or self._is_in_artifact:
             return True
         is_in_copy = any(self._path.is_relative_to(one.target) for one in self._copies)
         return is_in_copy and bool(self._stage.commands or self._stage.artifacts)

@@ -172,6 +172,18 @@ def test_a_command_may_generate_assets_inside_the_copied_code(read, path, expect
     assert read(f"{_APP}RUN collectstatic", path).may_be_generated == expected
 
 
+@pytest.mark.parametrize(
+    ("target", "path", "expected"),
+    [("/app", "/app/wwwroot", True), ("/app", "/data", False), ("/", "/data", False)],
+)
+def test_the_output_of_a_stage_may_have_assets_in_a_subfolder(
+    read, target, path, expected
+):
+    files = read(f"{_BUILD}COPY --from=build /published {target}", path)
+
+    assert (files.is_code, files.may_be_generated) == (False, expected)
+
+
 def test_files_in_a_deeper_mount_do_not_count(read, tmp_path):
     assert not _notices_edit(read(_APP, "/app", ["/app/seed"]), tmp_path / _SEED)
     assert not read(*CODE["parent folder"], ["/srv/app"]).is_code
