@@ -14,6 +14,7 @@ from azure_swarm.scaffold import choices, ignores, images, local_mounts
 from azure_swarm.scaffold.local_mounts import Mount
 
 _DATA_NAME = re.compile(r"(.*[/_-])?(uploads?|media|storage|logs?|backups?)")
+_DATA_SUFFIX = re.compile(r"(?i)(\.(png|jpe?g|gif|webp|pdf|mp[34]|txt|log))?")
 _AMBIGUOUS_NAME = re.compile(r".*[/._-](data|db|sqlite3?)")
 _CONFIGURATION_PATH = re.compile(r"/etc/|/conf|/docker-entrypoint|/dashboards|/\.")
 _USUAL_DATA = ("data", "media", "storage", "uploads", "public/uploads")
@@ -160,6 +161,10 @@ def _seems_code(mount: Mount) -> bool:
 
 
 def _seems_data(folder: pathlib.Path) -> bool:
+    # Other committed files may be templates, as in views/uploads.
+    files = local_folders.list_cloned_files(folder)
+    if not all(_DATA_SUFFIX.fullmatch(file.suffix) for file in files):
+        return False
     return bool(_DATA_NAME.fullmatch(folder.name)) or local_folders.is_empty(folder)
 
 

@@ -94,9 +94,8 @@ def check_owner(
     """Warn if a new volume belongs to root, because Docker takes the owner from the image."""
     user = _find_user(project, name)
     build = dockerfiles.find_build(project, name)
-    if user and not (
-        build and "chown" in dockerfiles.read_text(build) and folder.is_dir()
-    ):
+    has_owner = build and "chown" in dockerfiles.read_text(build) and folder.is_dir()
+    if user and not has_owner:
         yield (
             f"Service '{name}' runs as {user}, and may be unable to write to the volume at "
             f"{target}. The image must contain that folder with this owner."

@@ -16,6 +16,7 @@ LARAVEL = {"storage/views/.gitignore": "*.php", "storage/views/a.php": "x"}
     [
         (RAILS, "storage"),
         (LARAVEL, "storage"),
+        ({"app/static/uploads/a.png": "x"}, "app/static/uploads"),
         ({".gitignore": "a/b/uploads/", "a/b/uploads/c.png": "x"}, "a/b/uploads"),
     ],
 )
@@ -97,6 +98,18 @@ def test_a_volume_that_replaces_local_files_gets_a_warning(repo, ignored):
     assert repo.adapt_again().changes.data_folders == []
     advised = "services: {web: {volumes: ['./site:/www:ro']}}"
     assert len(repo.replace_override(advised)["web"].configs) == 1
+
+
+@pytest.mark.parametrize(
+    "file", ["src/routes/upload/+page.svelte", "app/views/uploads/new.html.haml"]
+)
+def test_the_templates_of_an_upload_form_are_not_suggested_as_data(repo, file):
+    repo.write({file: "x"})
+
+    repo.plan({"web": WEB}, choices.ask_nobody, {})
+
+    assert repo.draft.changes.open_choices[0].endswith("There is no safe suggestion.")
+    assert repo.adapt({"web": WEB}, answer("none"))["web"].mounts == []
 
 
 def test_source_files_beside_a_command_are_suggested_as_code(repo):
