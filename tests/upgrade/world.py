@@ -8,6 +8,7 @@ import asyncio
 import concurrent.futures
 import contextlib
 import dataclasses
+import functools
 import hashlib
 import json
 import pathlib
@@ -95,8 +96,13 @@ class _Engine(memory_engine.Engine):
 
 def _read_records(file: pathlib.Path, token: str) -> list[dict[str, Any]]:
     """List the resources of a type that Azure has."""
-    records = json.loads(file.read_text()) if file.exists() else []
-    return [record for record in records if record["token"] == token]
+    return _select_records(file.read_bytes(), token) if file.exists() else []
+
+
+@functools.lru_cache(maxsize=4)
+def _select_records(content: bytes, token: str) -> list[dict[str, Any]]:
+    """Parse each content only once, because every request to a host reads the records."""
+    return [record for record in json.loads(content) if record["token"] == token]
 
 
 def _find_digest(image: str) -> str:
