@@ -30,6 +30,9 @@ class Stack:
 
     resources: list = dataclasses.field(default_factory=list)
     history: list = dataclasses.field(default_factory=list)
+    pending: list = dataclasses.field(default_factory=list)
+    """The operations that a killed run has left unfinished."""
+    is_locked: bool = False
 
 
 def _make_parser():
@@ -110,15 +113,17 @@ class Command:
         show = (
             values.to_plaintext if self._options.show_secrets else values.to_ciphertext
         )
-        # Pulumi omits empty fields.
-        resources = []
-        for entry in self._stack.resources:
-            keys = [key for key in entry if entry[key] or key == "custom"]
-            resources.append({key: entry[key] for key in keys})
-        deployment = {"resources": show(resources)} if resources else {}
-        self._print({"version": 3, "deployment": deployment})
+        deployment = {
+            "resources": list(map(_omit_empty, self._stack.resources)),
+            "pending_operations": [
+                operation | {"resource": _omit_empty(operation["resource"])}
+                for operation in self._stack.pending
+            ],
+        }
+        self._print({"version": 3, "deployment": show(_omit_empty(deployment))})
 
     def do_stack_import(self):
+        self._require_unlocked()
         file = self._options.file
         export = json.loads(pathlib.Path(file).read_text() if file else self._stdin)
         resources = values.from_export(export["deployment"].get("resources", []))
@@ -132,6 +137,10 @@ class Command:
         self._stack.resources = [
             {"inputs": {}, "outputs": {}} | entry for entry in resources
         ]
+        self._stack.pending = []
+
+    def do_cancel(self):
+        self._stack.is_locked = False
 
     def do_state_unprotect(self, urn):
         for entry in self._stack.resources:
@@ -202,6 +211,13 @@ class Command:
             raise CommandError(f"no stack named '{name}' found")
         return stack
 
+    def _require_unlocked(self):
+        if self._stack.is_locked:
+            raise CommandError(
+                "the stack is currently locked by 1 lock(s). Either wait for the other "
+                "process(es) to end or delete the lock file with `pulumi cancel`."
+            )
+
     def _print(self, value):
         self._stdout += json.dumps(value) + "\n"
 
@@ -222,6 +238,8 @@ class Command:
                 "--yes must be passed in to proceed in non-interactive mode"
             )
 
+        if not options.preview_only:
+            self._require_unlocked()
         if options.preview_only or not skips:
             report = reports.Report(is_preview=True)
             self._run_engine(operate, report)
@@ -230,6 +248,10 @@ class Command:
 
         started = engine.format_time()
         report = reports.Report(is_preview=False)
+        # Only an interrupted creation stays pending, since it may have left a resource.
+        self._stack.pending = [
+            item for item in self._stack.pending if item["type"] == "creating"
+        ]
         self._stack.resources = self._run_engine(operate, report)
         update = {
             "kind": kind,
@@ -251,7 +273,14 @@ class Command:
             report,
             continues=options.continue_on_error,
         )
-        operate(run)
+        try:
+            operate(run)
+        except engine.Killed:
+            self._stack.is_locked = not options.preview_only
+            if not report.is_preview:
+                self._stack.resources, pending = run.checkpoint
+                self._stack.pending += pending
+            raise
         if options.expect_no_changes and report.steps:
             report.error("", "no changes were expected but changes occurred")
 
@@ -287,6 +316,10 @@ def find_backend():
     return (
         os.environ.get("PULUMI_BACKEND_URL") or configs.read_project()["backend"]["url"]
     )
+
+
+def _omit_empty(fields):
+    return {key: value for key, value in fields.items() if value or key == "custom"}
 
 
 def _matches(urn, patterns):

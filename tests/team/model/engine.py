@@ -1,12 +1,14 @@
 """A model of Pulumi's engine, after pkg/resource/deploy in its source.
 
 Unlike tests/simulation/model.py, it answers a running program, which can therefore read
-the previous state and react to failures. It does not model interruptions, hooks, imports,
+the previous state and react to failures. It does not model Ctrl-C, hooks, imports,
 `replace_on_changes` or targeted updates. tests/team/test_model.py compares it with the
 real engine.
 """
 
 import asyncio
+import contextlib
+import copy
 import datetime
 
 import pulumi.provider.experimental.provider as protocol
@@ -19,6 +21,10 @@ PROVIDER = "pulumi:providers:"
 PROVIDER_ID = "00000000-0000-0000-0000-000000000001"
 
 
+class Killed(KeyboardInterrupt):
+    """The process is killed. Unlike other exceptions, this one leaves an event loop."""
+
+
 class Run:
     """One preview, update or refresh. It does not modify the state that it is given."""
 
@@ -27,6 +33,9 @@ class Run:
         self.is_cancelled = False
         self.on_cancel = lambda: None
         """Called after an error that ends the run."""
+        self.checkpoint = resources, []
+        """The resources and the pending operations that remain if the run is killed."""
+        self._pending = []
         self._make_plugin = make_plugin
         self._continues = continues
         self._old = [dict(entry) for entry in resources]
@@ -41,6 +50,9 @@ class Run:
     def resources(self):
         """The state: this run's resources in order of completion, then the older ones."""
         return self._new + self._old
+
+    def save_checkpoint(self):
+        self.checkpoint = copy.deepcopy((self.resources, self._pending))
 
     async def register(self, goal, aliases=(), deletes_first=None):
         """Return a declared resource's new entry; None if it failed or was skipped."""
@@ -215,14 +227,16 @@ class Run:
             new["outputs"] = old["outputs"]
         elif operation == "update" and new["custom"]:
             instance = await self.open_provider(new["provider"])
-            new |= await instance.update(old, new) | {"modified": format_time()}
+            with self._mark_pending("updating", new):
+                new |= await instance.update(old, new) | {"modified": format_time()}
             if new.get("initErrors"):
                 new["inputs"] = old["inputs"]
         elif new["custom"]:
             if old and diff.delete_before_replace:
                 await self._delete_for_replacement(old)
             instance = await self.open_provider(new["provider"])
-            new |= await instance.create(new)
+            with self._mark_pending("creating", new):
+                new |= await instance.create(new)
             new["created"] = new["modified"] = format_time()
 
         secret = new["outputs"].keys() & new["additionalSecretOutputs"]
@@ -235,6 +249,15 @@ class Run:
             raise kit.ResourceError(*new["initErrors"])
         self.report.add_step(operation, old, new, diff.detailed_diff or ())
         return new
+
+    @contextlib.contextmanager
+    def _mark_pending(self, kind, entry):
+        operation = {"type": kind, "resource": entry}
+        self._pending.append(operation)
+        try:
+            yield
+        finally:
+            self._pending.remove(operation)
 
     def _store(self, old, new):
         if old and not old.get("delete"):
@@ -264,7 +287,8 @@ class Run:
         is_exempt = entry.get("retainOnDelete") or entry.get("pendingReplacement")
         if _is_managed(entry) and not is_exempt and not self.report.is_preview:
             instance = await self.open_provider(entry["provider"])
-            await instance.delete(entry)
+            with self._mark_pending("deleting", entry):
+                await instance.delete(entry)
 
     async def _refresh(self, entry):
         instance = await self.open_provider(entry["provider"])

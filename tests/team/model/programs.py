@@ -94,14 +94,23 @@ class Monitor(resource_pb2_grpc.ResourceMonitorStub):
         loop = Loop()
         loop.set_exception_handler(lambda _loop, _context: None)
         with contextlib.closing(loop):
-            has_succeeded = self._wait_for_exit(loop)
-            self._has_exited = True
-            for request in self._requests:
-                _finish(loop, request)
-            if has_succeeded and not self._run.is_cancelled:
-                _finish(loop, loop.create_task(self._run.delete_rest()))
-            leftovers = asyncio.all_tasks(loop)
-            _finish(loop, loop.create_task(virtual_time._cancel_tasks(leftovers)))
+            try:
+                self._run_steps(loop)
+            except engine.Killed:
+                self._has_exited = True
+                self._run.save_checkpoint()
+                raise
+            finally:
+                leftovers = asyncio.all_tasks(loop)
+                _finish(loop, loop.create_task(virtual_time._cancel_tasks(leftovers)))
+
+    def _run_steps(self, loop):
+        has_succeeded = self._wait_for_exit(loop)
+        self._has_exited = True
+        for request in self._requests:
+            _finish(loop, request)
+        if has_succeeded and not self._run.is_cancelled:
+            _finish(loop, loop.create_task(self._run.delete_rest()))
 
     def _wait_for_exit(self, loop):
         def main():

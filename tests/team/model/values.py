@@ -4,6 +4,7 @@ The model keeps them as JSON, with secrets and unknowns marked as in gRPC messag
 """
 
 import base64
+import functools
 import json
 import re
 import types
@@ -73,7 +74,13 @@ def from_message(message):
 
 def to_properties(values):
     """Convert a dict for a request to a provider."""
-    return {key: _to_property(value) for key, value in values.items()}
+    return dict(_parse_properties(json.dumps(values)))
+
+
+@functools.lru_cache(maxsize=1024)
+def _parse_properties(text):
+    """Convert each text only once, because most resources are the same in every run."""
+    return {key: _to_property(value) for key, value in json.loads(text).items()}
 
 
 def from_properties(properties):
