@@ -4,7 +4,14 @@ import dataclasses
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, Service, Task, automation, rollout_status
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    Task,
+    automation,
+    one_off_jobs,
+    rollout_status,
+)
 from azure_swarm.operate.deployment import swarm_list
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
@@ -33,22 +40,21 @@ class Survey:
 
     def list_idle(self) -> list[str]:
         """List the jobs without a schedule, and the services that have ended for good."""
-        once = []
-        for name, listed in self.services.items():
-            service = Service(listed)
-            is_server = service.published or self.list_running(name)
-            has_ended = service.may_end and not is_server
-            is_scheduled = automation.is_enabled(service.source)
-            if (service.is_job or has_ended) and not is_scheduled:
-                once.append(name)
-        return once
+        return [
+            name
+            for name, service in self.services.items()
+            if one_off_jobs.is_observed(service, self.tasks[name])
+            and not automation.is_enabled(service["Spec"])
+        ]
 
     def list_one_off(self) -> list[str]:
         """List the one-off jobs that the tasks show now, or that the swarm's release list names."""
+        # An idle service whose tasks have failed may be a crashed worker.
         completed = [
             name
             for name in self.list_idle()
             if rollout_status.runs_once(self.services[name], self.tasks[name])
+            or not self.tasks[name]
         ]
         return sorted({*self.listed.get("once", ()), *completed})
 

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from azure_swarm import arm
 from azure_swarm.arm import catalogue, costs
-from azure_swarm.engine_api import Service, automation, routing
+from azure_swarm.engine_api import Service, automation, one_off_jobs, routing
 from azure_swarm.operate.display import service_changes, tokens
 from azure_swarm.operate.stack import events, state
 
@@ -108,7 +108,7 @@ def _explain_outage(step: events.Step, nodes: int, drained: str) -> str:
     old = Service(step.old.get("spec"))
     new = Service(step.new.get("spec"))
     tasks = nodes if old.is_daemon else old.tasks.low
-    is_job = service_changes.is_one_off(old) or automation.is_enabled(old.source)
+    is_job = one_off_jobs.is_declared(old) or automation.is_enabled(old.source)
     if not step.old or not tasks or is_job:
         return ""
     if step.operation == "delete":

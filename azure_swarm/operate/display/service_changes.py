@@ -3,7 +3,7 @@
 import re
 from collections.abc import Sequence
 
-from azure_swarm.engine_api import Service, automation, comparison
+from azure_swarm.engine_api import Service, automation, comparison, one_off_jobs
 from azure_swarm.operate.stack import events
 
 _TASK = "spec.TaskTemplate"
@@ -36,17 +36,11 @@ def choose_action(step: events.Step) -> str:
     if service.placement == Service(step.old.get("spec")).placement:
         # The provider only pins the service to the host that already runs it.
         paths = [path for path in paths if path != _PLACEMENT]
-    if is_one_off(service):
+    if one_off_jobs.is_declared(service):
         has_new_spec = any(path.startswith("spec") for path in paths)
         return "run" if has_new_spec or not step.paths else "update"
     has_new_tasks = any(path.startswith((_TASK, "spec.EndpointSpec")) for path in paths)
     return "restart" if has_new_tasks or "spec" in paths or not step.paths else "update"
-
-
-def is_one_off(service: Service) -> bool:
-    """True for a job, and for a service that is never restarted and publishes no port."""
-    is_unrestarted = service.restart_condition == "none" and not service.published
-    return service.is_job or is_unrestarted
 
 
 def list_reasons(step: events.Step, notes: Sequence[str]) -> list[str]:

@@ -1,6 +1,12 @@
 """Finds services whose failed update is still deployed, for `status` and `doctor`. Pure."""
 
-from azure_swarm.engine_api import Service, automation, databases, rollout_status
+from azure_swarm.engine_api import (
+    Service,
+    automation,
+    databases,
+    one_off_jobs,
+    rollout_status,
+)
 from azure_swarm.operate.health import causes
 from azure_swarm.operate.health.observations import Observation, Plain, Swarm
 from azure_swarm.operate.messages import Finding
@@ -22,7 +28,7 @@ def list_jobs(desired: state.DesiredSwarm, swarm: Swarm) -> list[str]:
     names = []
     for service in swarm.services:
         spec = Service(service)
-        if spec.name not in desired.incomplete or not _is_one_off(spec):
+        if spec.name not in desired.incomplete or not one_off_jobs.is_declared(spec):
             continue
         # Swarm may still be retrying the job.
         failed = rollout_status.list_in(
@@ -39,15 +45,11 @@ def list_effects(name: str) -> list[str]:
     return [causes.spec(name), causes.health(name), causes.placement(name)]
 
 
-def _is_one_off(spec: Service) -> bool:
-    return spec.is_job or (spec.restart_condition == "none" and not spec.published)
-
-
 def _has_failed(observation: Observation, swarm: Swarm, service: Plain) -> bool:
     spec = Service(service)
     recorded = observation.desired.services.get(spec.name)
     # A rollback would run a one-off job again, so other checks report failed jobs.
-    if recorded is None or _is_one_off(spec):
+    if recorded is None or one_off_jobs.is_declared(spec):
         return False
 
     result = swarm.judge(service)

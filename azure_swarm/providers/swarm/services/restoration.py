@@ -20,6 +20,7 @@ from azure_swarm.engine_api import (
     disk,
     homes,
     names,
+    one_off_jobs,
     rollout_status,
     task_history,
 )
@@ -56,8 +57,11 @@ async def read_previous(
             spec = earlier
         elif result.failed and not result.running:
             return Previous()
-    is_one_off = rollout_status.runs_once(service, tasks) or _may_be_one_off(
-        spec, tasks
+    own = [task for task in tasks if rollout_status.runs_wanted(spec, task)]
+    is_one_off = (
+        one_off_jobs.is_declared(Service(spec))
+        or one_off_jobs.is_observed(spec, own)
+        or rollout_status.runs_once(service, tasks)
     )
     # Swarm may have pruned tasks of an earlier update that started beside the old task.
     may_have_gap = spec is not service["Spec"] and Service(service).starts_first
@@ -108,16 +112,6 @@ def has_same_tasks(wanted: ApiObject, live: ApiObject | None) -> bool:
     live_template = Service(live).template
     template = comparison.defer_keepalive(template, live_template)
     return not comparison.find_drift(template, live_template, "TaskTemplate")
-
-
-def _may_be_one_off(spec: ApiObject, tasks: Sequence[ApiObject]) -> bool:
-    """True if a spec lets its tasks end, and nothing shows that it is a server."""
-    service = Service(spec)
-    if not service.may_end or service.published:
-        return False
-    running = rollout_status.list_in(tasks, "running")
-    is_running = any(rollout_status.runs_wanted(spec, task) for task in running)
-    return service.restart_condition == "none" or not is_running
 
 
 async def restore(
