@@ -26,12 +26,15 @@ def resolve_interruption(stack: Stack) -> int:
     """Reconcile the Pulumi state after an interrupted run, and return an exit code."""
     if not takeover.was_interrupted(stack.public.whole_export):
         return 0
+    # Secrets stay in this process and its pipes. Pulumi encrypts them in the state that
+    # it writes.
+    marked = mark_interruption(stack)
+    # A running update has pending operations too, but its lock makes this write fail.
+    stack.replace_state(stack.whole_export, marked)
     terminal.log(
         "The last run was interrupted: checking the resources that it was working on."
     )
-    # Secrets stay in this process and its pipes. Pulumi encrypts them in the state that
-    # it writes.
-    return confirm_marked(stack, stack.whole_export, mark_interruption(stack))
+    return confirm_marked(stack, marked)
 
 
 def mark_interruption(stack: Stack) -> Mapping[str, Any]:
@@ -55,13 +58,8 @@ def mark_interruption(stack: Stack) -> Mapping[str, Any]:
     return takeover.mark_unconfirmed(revealed, subscription, foreign)
 
 
-def confirm_marked(
-    stack: Stack,
-    export: Mapping[str, Any],
-    marked: Mapping[str, Any],
-) -> int:
-    """Save a state with unconfirmed resources, then refresh them to check whether they exist."""
-    stack.replace_state(export, marked)
+def confirm_marked(stack: Stack, marked: Mapping[str, Any]) -> int:
+    """Refresh the unconfirmed resources of a saved state, to check whether they exist."""
     if not takeover.was_interrupted(marked):
         return 0
 

@@ -105,4 +105,5 @@ def _adopt(stack: Stack, existing: Collection[str], report: pulumi_cli.Report) -
         f"Adding {messages.count(len(existing), 'missing resource')} to the state."
     )
     marked = takeover.mark_unconfirmed(pending, subscription)
-    return repairs.confirm_marked(stack, export, marked)
+    stack.replace_state(export, marked)
+    return repairs.confirm_marked(stack, marked)
