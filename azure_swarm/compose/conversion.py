@@ -63,7 +63,7 @@ class ImageVolumes:
     unchecked: list[str] = dataclasses.field(default_factory=list)
     """The services whose images could not be read, and so may have more paths."""
     workdirs: dict[str, str] = dataclasses.field(default_factory=dict)
-    """The working directory of each base image that a build with volumes relies on."""
+    """The working directory of each pulled image or base image, if it is known."""
     named: list[tuple[str, str]] = dataclasses.field(default_factory=list)
     """The service and path of each anonymous volume that azure-swarm has named."""
 

@@ -5,9 +5,8 @@ that all machines agree and a preview does not use up a registry's pull limit.
 """
 
 import dataclasses
-import functools
 import hashlib
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import pulumi
@@ -46,11 +45,23 @@ def read(model: compose.StackSpec, access: Access) -> None:
         pulled = dockerfiles.Stage(Service(spec).image)
         stages[key] = dockerfiles.read_stage(build) if build else pulled
 
-    recorded = access.recorded or _read_record("images")
-    images = {stage.base for stage in stages.values() if stage.base}
-    found = _recall(images, recorded, lambda unknown: look_up(unknown, access))
-
     result = model.image_volumes
+    images = {stage.base for stage in stages.values() if stage.base}
+    found = _recall(images, access.recorded or _read_record("images"))
+    result.workdirs.update(_recall(images, _read_record("workdirs")))
+    unknown = images if requests.read().pull else images - found.keys()
+    # Version 0.3.0 recorded no working directories, which a build with volumes needs.
+    incomplete = {
+        stage.base
+        for stage in stages.values()
+        if stage.base in found and stage.base not in result.workdirs
+        if (stage.volumes or found[stage.base]) and (stage.copies or stage.artifacts)
+    }
+    for image, paths in look_up(sorted(unknown | incomplete), access).items():
+        result.workdirs[image] = paths["workdir"]
+        if image in unknown:
+            found[image] = paths["volumes"]
+
     result.by_image.update(found)
     for key, stage in stages.items():
         inherited = found.get(stage.base, databases.list_usual_volumes(stage.base))
@@ -58,36 +69,15 @@ def read(model: compose.StackSpec, access: Access) -> None:
         if not stage.is_complete or (stage.base and stage.base not in found):
             result.unchecked.append(key)
 
-    bases = {
-        stage.base
-        for key, stage in stages.items()
-        if result.by_service[key] and (stage.copies or stage.artifacts)
-    }
-    ask = functools.partial(_invoke, "listImageWorkdirs", access=access)
-    result.workdirs.update(_recall(bases & found.keys(), _read_record("workdirs"), ask))
+
+def _recall(images: set[str], recorded: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the recorded property of each image that has one."""
+    return {name: recorded[_hash(name)] for name in images if _hash(name) in recorded}
 
 
-def _recall(
-    images: set[str],
-    recorded: Mapping[str, Any],
-    ask: Callable[[Sequence[str]], dict[str, Any]],
-) -> dict[str, Any]:
-    """Return a recorded property of each image, and ask for those that are not recorded."""
-    found = {
-        image: recorded[_hash(image)] for image in images if _hash(image) in recorded
-    }
-    if unknown := images if requests.read().pull else images - found.keys():
-        found |= ask(sorted(unknown))
-    return found
-
-
-def look_up(images: Sequence[str], access: Access) -> dict[str, list[str]]:
-    """Return the `VOLUME` paths of each readable image; empty when running against mocks."""
-    return _invoke("listImageVolumes", images, access)
-
-
-def _invoke(function: str, images: Sequence[str], access: Access) -> dict[str, Any]:
-    if not plugins.is_run_by_pulumi():
+def look_up(images: Sequence[str], access: Access) -> dict[str, Any]:
+    """Return the `volumes` and the `workdir` of each readable image; empty against mocks."""
+    if not images or not plugins.is_run_by_pulumi():
         return {}
     plugins.provide()
     # An output may belong to a resource that does not exist yet.
@@ -99,7 +89,8 @@ def _invoke(function: str, images: Sequence[str], access: Access) -> dict[str, A
         "accounts": pulumi.Output.secret(accounts),
         "authorities": list(access.authorities.values()),
     }
-    return dict(pulumi.runtime.invoke(f"swarm:index:{function}", arguments).value or {})
+    result = pulumi.runtime.invoke("swarm:index:listImagePaths", arguments)
+    return dict(result.value or {})
 
 
 def describe_unchecked(services: Sequence[str]) -> str:

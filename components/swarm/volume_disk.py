@@ -8,7 +8,7 @@ from typing import Annotated, Any, NotRequired, TypedDict
 import pulumi
 import pulumi_azure_native.compute as compute
 
-from azure_swarm import compose, wording
+from azure_swarm import compose, failures, plugins, wording
 from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import container_host, plans, present
@@ -238,6 +238,9 @@ class VolumeDisk(pulumi.ComponentResource):
         fixed = ["sku", "zones", "creationData"]
         on_azure = resources.make_options(self, ignore_changes=fixed)
         on_azure.retain_on_delete = True
+        if present_gib and "diskId" in previous and plugins.is_run_by_pulumi():
+            check = _refuse_deleted(previous["diskId"], args["cluster"].provider)
+            on_azure.depends_on = pulumi.Output.from_input(check).apply(lambda _: [])
         managed = compute.Disk(
             name,
             resource_group_name=place.group_name,
@@ -302,6 +305,22 @@ def _choose_creation(name: str, source: str, allowed: Sequence[str]) -> dict[str
     # deleted, Azure rejects this copy instead of creating an empty disk.
     disk_id = _find_attachment(name)["diskId"]
     return {"create_option": "Copy", "source_resource_id": disk_id}
+
+
+async def _refuse_deleted(disk_id: str, provider: pulumi.ProviderResource) -> None:
+    """End the program if the data disk was deleted since the last refresh.
+
+    To change the disk's size or tags, azure-native sends a request that would create it again.
+    """
+    # The cluster's provider logs in to Azure anyway, but is missing after a host has failed.
+    options = pulumi.InvokeOptions(
+        provider=provider if await provider.id.future() else None
+    )
+    function = "swarm:index:checkDataDisk"
+    if result := await pulumi.runtime.invoke_async(
+        function, {"diskId": disk_id}, options
+    ):
+        failures.explain(result["refusal"])
 
 
 def _warn_of_kept_type(name: str, disk_id: str, wanted: str, host: str) -> None:

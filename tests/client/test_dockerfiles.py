@@ -21,8 +21,8 @@ def test_the_built_image_has_the_expected_volumes(tmp_path, case):
     subprocess.run(["docker", "build", *options, tmp_path], check=True)
 
     found = asyncio.run(
-        image_configs.list_volumes({"images": [image, f"{image}-missing"]})
+        image_configs.list_paths({"images": [image, f"{image}-missing"]})
     )
     subprocess.run(["docker", "image", "rm", image], check=True)
 
-    assert found == {image: sorted(paths)}
+    assert {name: found[name]["volumes"] for name in found} == {image: sorted(paths)}

@@ -73,6 +73,34 @@ def test_a_deleted_disk_is_recreated_from_its_backup(fast_lab, monkeypatch, dele
     assert "Nothing changed" in story.up()
 
 
+@pytest.mark.parametrize(
+    ("fixture", "settings"),
+    [
+        ("fast_lab", {"storageDiskGib": "256"}),
+        pytest.param("lab", {"tags": {"team": "notes"}}, marks=pytest.mark.long),
+    ],
+)
+def test_a_change_of_a_deleted_disk_does_not_create_it_again(
+    request, fixture, settings
+):
+    """Azure has one request for creating and for updating a disk."""
+    lab = request.getfixturevalue(fixture)
+    story = deploy(lab)
+    (backup,) = story.ada.must("backup --json").json
+    delete_disk(story)
+    story.ada.set("dev", storageSource=backup["id"], **settings)
+
+    refusal = story.ada.pulumi(_PLAIN_UP).text
+
+    assert list_sources(lab) == []
+    assert _DELETED in refusal
+    story.ada.must(_REFRESH)
+    story.up()
+    story.ada.set("dev", storageDiskGib="512")
+    story.up()
+    assert list_sources(lab) == [backup["id"]]
+
+
 def test_an_empty_disk_needs_consent_for_each_volume(fast_lab):
     story = Story(fast_lab, db=service("data:/data", "logs:/logs"))
     delete_disk(story)

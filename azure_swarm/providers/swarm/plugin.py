@@ -34,7 +34,7 @@ from azure_swarm.providers.swarm.types import (
     service,
     swarm,
 )
-from azure_swarm.providers.swarm.volumes import snapshots
+from azure_swarm.providers.swarm.volumes import managed_disk, snapshots
 
 if TYPE_CHECKING:
     from azure_swarm.providers.swarm.transport import forwards, ssh_hosts
@@ -165,6 +165,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
     azure = resource_manager.ResourceManager()
     precaution = snapshots.Precaution(azure)
     inspect_image = functools.partial(images.Images().look_up, source)
+    check_disk = functools.partial(managed_disk.check_data_disk, azure)
     return provider.Plugin(
         name="swarm",
         version=azure_swarm.__version__,
@@ -195,9 +196,9 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
         complete=keep_addresses,
         remember=connections.remember,
         invoke={
+            "swarm:index:checkDataDisk": check_disk,
             "swarm:index:inspectImage": inspect_image,
-            "swarm:index:listImageVolumes": image_configs.list_volumes,
-            "swarm:index:listImageWorkdirs": image_configs.list_workdirs,
+            "swarm:index:listImagePaths": image_configs.list_paths,
             "swarm:index:readRoutes": functools.partial(live_routes.read, source),
             "swarm:index:writeRoutes": functools.partial(live_routes.write, source),
         },

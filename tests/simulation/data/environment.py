@@ -73,8 +73,12 @@ def _record(plan: program.Plan, previous: str) -> Sequence[recording.Registratio
     named = {(kind, urn.rpartition("::")[2]): outputs for kind, urn, outputs in entries}
     pushed = {_PUSH: lambda *_: {"sha256Digest": plan.site.digest}}
 
-    def look_up(images: Iterable[str], _access: object) -> dict[str, list[str]]:
-        return {image: program.IMAGES[image] for image in images if plan.reads_images}
+    def look_up(images: Iterable[str], _access: object) -> dict[str, dict]:
+        return {
+            image: {"volumes": program.IMAGES[image], "workdir": "/"}
+            for image in images
+            if plan.reads_images
+        }
 
     with (
         tempfile.TemporaryDirectory() as folder,

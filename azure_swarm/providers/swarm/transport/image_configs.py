@@ -26,26 +26,12 @@ _FAILURES = (
 )
 
 
-async def list_volumes(arguments: kit.Plain) -> kit.Plain:
-    """Implement the function `listImageVolumes`, which needs no swarm.
+async def list_paths(arguments: kit.Plain) -> kit.Plain:
+    """Implement the function `listImagePaths`, which needs no swarm.
 
     It takes `images`, `accounts` (user:password by server) and `authorities` (CA
-    certificates). It returns the paths by image, and omits images that cannot be read.
+    certificates). It returns the `volumes` and the `workdir` of each readable image.
     """
-    found = {}
-    for image, config in (await _read_configs(arguments)).items():
-        paths = [posixpath.normpath(path) for path in config.get("Volumes") or ()]
-        found[image] = sorted(path for path in paths if path.startswith("/"))
-    return found
-
-
-async def list_workdirs(arguments: kit.Plain) -> kit.Plain:
-    """Implement `listImageWorkdirs`, which is like `listImageVolumes` for `WORKDIR`."""
-    configs = await _read_configs(arguments)
-    return {image: configs[image].get("WorkingDir") or "/" for image in configs}
-
-
-async def _read_configs(arguments: kit.Plain) -> kit.Plain:
     accounts = arguments.get("accounts") or {}
     authorities = arguments.get("authorities") or ()
     found = {}
@@ -57,7 +43,11 @@ async def _read_configs(arguments: kit.Plain) -> kit.Plain:
         login = {"username": user, "password": password} if user else None
         config = read(image, login, authorities)
         if config is not None:
-            found[image] = config
+            paths = [posixpath.normpath(path) for path in config.get("Volumes") or ()]
+            found[image] = {
+                "volumes": sorted(path for path in paths if path.startswith("/")),
+                "workdir": config.get("WorkingDir") or "/",
+            }
 
     await asyncio.gather(
         *(asyncio.to_thread(add, name) for name in arguments["images"])

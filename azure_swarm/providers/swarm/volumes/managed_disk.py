@@ -222,6 +222,17 @@ async def require_data_disk(
         )
 
 
+async def check_data_disk(
+    azure: resource_manager.ResourceManager, arguments: kit.Plain
+) -> kit.Plain:
+    """Implement the function `checkDataDisk`, which returns a `refusal` for a deleted `diskId`."""
+    try:
+        await require_data_disk(azure, arguments["diskId"])
+    except kit.ResourceError as error:
+        return {"refusal": str(error)}
+    return {}
+
+
 def get_place(disk: kit.Plain) -> kit.Plain:
     """Return a disk's region and tags, which all resources created from the disk inherit."""
     return {"location": disk["location"], "tags": disk.get("tags") or {}}

@@ -23,19 +23,21 @@ def registry(monkeypatch):
 def _list(registry, image, account=_ACCOUNT):
     reference = f"{registry.address}/{image}"
     arguments = {"images": [reference], "accounts": {registry.address: account}}
-    return asyncio.run(image_configs.list_volumes(arguments)).get(reference)
+    return asyncio.run(image_configs.list_paths(arguments)).get(reference)
 
 
 def test_the_paths_are_read_only_with_valid_credentials(registry):
-    config = json.dumps({"config": {"Volumes": {"/data/": {}}}}).encode()
+    config = json.dumps(
+        {"config": {"Volumes": {"/data/": {}}, "WorkingDir": "/app"}}
+    ).encode()
     image = f"db@{registry.add_image('db', b'layer', config=config)}"
 
-    assert _list(registry, image) == ["/data"]
+    assert _list(registry, image) == {"volumes": ["/data"], "workdir": "/app"}
     assert _list(registry, image, "nobody:wrong") is None
 
 
 def test_an_image_without_volumes_differs_from_an_unreadable_image(registry):
     registry.add_platforms("web", "1", {"unknown/unknown": b"a", "linux/arm64": b"b"})
 
-    assert _list(registry, "web:1") == []
+    assert _list(registry, "web:1") == {"volumes": [], "workdir": "/"}
     assert _list(registry, "web:2") is None
