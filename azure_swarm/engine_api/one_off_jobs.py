@@ -21,3 +21,27 @@ def is_observed(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
     is_running = any(Task(task).keeps_running for task in tasks)
     is_server = spec.published or is_running or has_served
     return spec.is_job or (spec.may_end and not is_server)
+
+
+def is_unfinished(
+    service: ApiObject, tasks: Sequence[ApiObject], nodes: Sequence[ApiObject]
+) -> bool:
+    """True if the tasks show that the run of a service in a job mode continues or has failed.
+
+    Missing tasks show nothing, because swarm deletes the tasks of a node that has left.
+    """
+    verdict = rollout_status.judge(service, tasks, nodes).verdict
+    if not Service(service).is_job or verdict is rollout_status.Verdict.DONE:
+        return False
+    failed = rollout_status.list_in(tasks, *rollout_status.FAILED_STATES)
+    # Swarm changes a failed task's desired state when it creates the next attempt.
+    is_retrying = any(task["DesiredState"] == "complete" for task in failed)
+    is_active = is_retrying or bool(rollout_status.list_alive(tasks, nodes))
+    return is_active or verdict is rollout_status.Verdict.FAILED
+
+
+def get_last_success(tasks: Sequence[ApiObject]) -> Service:
+    """Return the spec of a job's newest complete task, which is empty if there is no such task."""
+    complete = map(Task, rollout_status.list_in(tasks, "complete"))
+    newest = max(complete, key=lambda task: task.run, default=None)
+    return Service(newest.spec if newest else None)

@@ -205,7 +205,8 @@ def _judge_tasks(
     enough = find_enough(service["Spec"])
     if not spec.is_daemon:
         wanted = spec.replicas
-        missing = abs(wanted - len(counted))
+        # Complete tasks are never superfluous: swarm keeps them after scaling down.
+        missing = max(wanted - len(counted), len(current) - wanted, 0)
         if enough is not None:
             missing = max(enough - len(counted), 0)
     else:

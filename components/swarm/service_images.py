@@ -147,11 +147,15 @@ class ServiceImages:
         is_job = Service(self._model.services[service]).is_job
         if hold and (not kept or is_job or hold.is_suspended):
             kept = hold.target.image
-        if kept and wanted.is_private:
-            return self._require_registry(service, kept), self._find_login(kept)
+        if kept:
+            image: pulumi.Output[str] = pulumi.Output.from_input(kept)
+            if wanted.is_private:
+                image = self._require_registry(service, kept)
+            if not hold:
+                image = image.apply(lambda _: self._observe_kept(service, kept))
+            return image, self._find_login(kept)
         if not wanted.is_private:
-            image = kept or wanted.source
-            return image, self._find_login(image)
+            return wanted.source, self._find_login(wanted.source)
         return self._reuse(service, wanted), self._args["registry"].pull_login
 
     def find_recorded(self, service: str) -> str | None:
@@ -194,6 +198,18 @@ class ServiceImages:
         if deployed.is_job and name in stored.failed and working:
             return working[0].image
         return deployed.image
+
+    async def _observe_kept(self, service: str, kept: str) -> str:
+        """Let the swarm correct a kept image, since a kill or plain Pulumi records no outcome."""
+        name = self._model.services[service]["Name"]
+        working = self._update.record.list_working(name)
+        released = working[0].image if working else kept
+        found = await pulumi.runtime.invoke_async(
+            "swarm:index:findKeptImage",
+            {"name": name, "image": kept, "released": released},
+            pulumi.InvokeOptions(provider=self._cluster.provider),
+        )
+        return str((found or {}).get("image", kept))
 
     def _require_registry(self, service: str, image: str) -> pulumi.Output[str]:
         """Return an earlier image, or fail the update if its private registry is being replaced."""

@@ -54,7 +54,7 @@ class Survey:
             name
             for name in self.list_idle()
             if rollout_status.runs_once(self.services[name], self.tasks[name])
-            or not self.tasks[name]
+            or not (self.tasks[name] and Service(self.services[name]).replicas)
         ]
         return sorted({*self.listed.get("once", ()), *completed})
 

@@ -17,6 +17,7 @@ _NAMES = {
     f"{_TASK}.ForceUpdate": "stopped tasks",
     'spec.Labels["com.docker.stack.image"]': "image",
     "spec.EndpointSpec": "ports",
+    "spec.JobStatus": "its last update did not finish",
     "registryAuth": "registry credentials",
     "serviceId": "missing from the swarm",
 }
@@ -38,7 +39,8 @@ def choose_action(step: events.Step) -> str:
         paths = [path for path in paths if path != _PLACEMENT]
     if one_off_jobs.is_declared(service):
         has_new_spec = any(path.startswith("spec") for path in paths)
-        return "run" if has_new_spec or not step.paths else "update"
+        is_due = has_new_spec or not step.paths
+        return "run" if is_due and service.tasks.high else "update"
     has_new_tasks = any(path.startswith((_TASK, "spec.EndpointSpec")) for path in paths)
     return "restart" if has_new_tasks or "spec" in paths or not step.paths else "update"
 

@@ -9,7 +9,7 @@ from azure_swarm import ssh
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain, provider, server
 from azure_swarm.providers.swarm import options
-from azure_swarm.providers.swarm.services import images, live_routes
+from azure_swarm.providers.swarm.services import images, interruptions, live_routes
 from azure_swarm.providers.swarm.transport import image_configs, resource_manager
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -164,6 +164,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
     connections = Connections(source)
     azure = resource_manager.ResourceManager()
     precaution = snapshots.Precaution(azure)
+    find_kept_image = functools.partial(interruptions.find_kept_image, source)
     inspect_image = functools.partial(images.Images().look_up, source)
     check_disk = functools.partial(managed_disk.check_data_disk, azure)
     return provider.Plugin(
@@ -197,6 +198,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
         remember=connections.remember,
         invoke={
             "swarm:index:checkDataDisk": check_disk,
+            "swarm:index:findKeptImage": find_kept_image,
             "swarm:index:inspectImage": inspect_image,
             "swarm:index:listImagePaths": image_configs.list_paths,
             "swarm:index:readRoutes": functools.partial(live_routes.read, source),

@@ -6,6 +6,7 @@ The service resource in `types/service.py` calls these modules. Start with `conv
 - `changes` describes how an update changes a spec.
 - `failed_runs` stops a job run whose failed tasks would restart endlessly.
 - `images` pins an image's tag to a digest, and finds the image's platforms.
+- `interruptions` finds the images and job runs that an unfinished update has left.
 - `placement` restricts tasks to nodes with one of those platforms.
 - `networks` migrates services to a replacement network.
 - `ranges` frees capacity for updating a service that has filled the hosts.

@@ -12,6 +12,7 @@ from azure_swarm.engine_api import (
     ApiObject,
     Service,
     automation,
+    one_off_jobs,
     platforms,
     rollout_status,
     task_history,
@@ -264,7 +265,7 @@ class _Course:
 async def find_failure(client: SwarmClient, service_id: str) -> str | None:
     """Describe a service's problem, or return None if there is no problem.
 
-    Problems are a failure, a restart loop, an unschedulable task or an unfinished update.
+    Problems are a failure, a restart loop, an unschedulable task, or an unfinished update or job.
     """
     service, tasks, nodes = await read_service(client, service_id)
     result = rollout_status.judge(service, tasks, nodes)
@@ -281,7 +282,8 @@ async def find_failure(client: SwarmClient, service_id: str) -> str | None:
     expected = [task for task in alive if task.get("NodeID") not in foreign]
     stuck = rollout_status.finds_no_node(expected)
     updating = rollout_status.get_update_state(service) == "updating"
-    if result.verdict is Verdict.FAILED or restarts or stuck or updating:
+    unfinished = updating or one_off_jobs.is_unfinished(service, tasks, nodes)
+    if result.verdict is Verdict.FAILED or restarts or stuck or unfinished:
         return result.text
     return None
 

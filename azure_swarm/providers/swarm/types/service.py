@@ -13,6 +13,7 @@ from azure_swarm.engine_api import (
     comparison,
     constraints,
     names,
+    one_off_jobs,
     platforms,
     rollout_status,
     routing,
@@ -25,6 +26,7 @@ from azure_swarm.providers.swarm.services import (
     convergence,
     explanations,
     images,
+    interruptions,
     live_routes,
     networks,
     placement,
@@ -52,6 +54,7 @@ _IMAGE = "spec.TaskTemplate.ContainerSpec.Image"
 _REPLICAS = "spec.Mode.Replicated.Replicas"
 _PLACEMENT = "spec.TaskTemplate.Placement"
 _FORCED = "spec.TaskTemplate.ForceUpdate"
+_RUN = "spec.JobStatus"
 
 
 class Service(kit.ResourceType):
@@ -204,10 +207,10 @@ class Service(kit.ResourceType):
     ) -> dict[str, kit.Change]:
         """Detect drift in the live service that requires an update or a replacement.
 
-        Drift is a deleted service, an image tag with a new digest, ports or nodes handed
-        over to a replacement service, a replica count outside its range, a missing
-        constraint to the host with its data, or a stopped task that the restart policy does
-        not replace.
+        Drift is a deleted service, another image, an image tag with a new digest, an unfinished
+        job, ports or nodes handed over to a replacement service, a replica count outside its
+        range, a missing constraint to the host with its data, or a stopped task that the restart
+        policy does not replace.
 
         Raises a `ResourceError` if the service would start in another swarm, without its
         data.
@@ -230,7 +233,16 @@ class Service(kit.ResourceType):
             if live is None or kit.contains_unknown(spec):
                 return {}
             moved = await self._images.has_moved(client, inputs, live)
+            moved |= interruptions.has_other_image(live, views.Service(spec).image)
             changed = {_IMAGE: kit.Change(kit.ChangeKind.UPDATE)} if moved else {}
+            # A refresh calls no `check`, and must not report a run as a manual change.
+            is_awaited = views.Service(live).is_job and state["name"] in self._ports
+            if (
+                is_awaited
+                and not self.diff(state, inputs)
+                and await interruptions.has_open_run(client, resource_id)
+            ):
+                changed[_RUN] = kit.Change(kit.ChangeKind.UPDATE)
             if _find_bound(spec, live) is not None:
                 changed[_REPLICAS] = kit.Change(kit.ChangeKind.UPDATE)
             if await service_data.find_drift(client, context, resource_id, spec, live):
@@ -591,7 +603,7 @@ class Service(kit.ResourceType):
         service_id = service["ID"]
 
         # `Spec` is set only if the service already existed, and it may need an update.
-        baseline = rollout_status.Baseline()
+        baseline: rollout_status.Baseline | None = rollout_status.Baseline()
         if "Spec" in service:
             baseline = await _update(
                 client,
@@ -600,13 +612,16 @@ class Service(kit.ResourceType):
                 spec,
                 self._client.replaced_networks,
             )
+        # If Pulumi has completed this spec, the job's tasks may be gone with their node.
+        if not baseline and context.inputs.get("spec") == inputs["spec"]:
+            return str(service_id)
 
         try:
             await convergence.wait_until_complete(
                 client,
                 inputs["name"],
                 service_id,
-                baseline,
+                baseline or rollout_status.Baseline(),
                 seconds=context.timeout or inputs["timeoutSeconds"],
                 limit=context.timeout or math.inf,
                 progress=context.progress,
@@ -803,10 +818,11 @@ async def _update(
     inputs: Plain,
     spec: Plain,
     replaced_networks: Mapping[str, str | None],
-) -> rollout_status.Baseline:
+) -> rollout_status.Baseline | None:
     """Update a live service's spec, and return a record of its tasks before the update.
 
     The update is skipped if nothing would change, because any update makes a job run again.
+    Returns None for such a job, unless its tasks show that it is unfinished.
     """
     live, tasks, nodes = await convergence.read_service(client, service_id)
     baseline = rollout_status.make_baseline(tasks)
@@ -832,6 +848,10 @@ async def _update(
     repins = host != constraints.find_pin(live["Spec"]) and not runs_once
     is_down = restart_stopped.can_start(live, tasks, nodes)
     if not (differences or failed or paused or sends_account or repins or is_down):
+        if views.Service(live).is_job and not one_off_jobs.is_unfinished(
+            live, tasks, nodes
+        ):
+            return None
         return rollout_status.Baseline(running=baseline.running)
 
     def overwrite(present: dict[str, Any]) -> None:

@@ -1,0 +1,73 @@
+"""Finds what a killed or failed update has left on the swarm, which the state may not show."""
+
+import math
+
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    databases,
+    names,
+    one_off_jobs,
+    rollout_status,
+)
+from azure_swarm.providers.kit import Plain
+from azure_swarm.providers.swarm.services import convergence, images
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+)
+
+
+def has_other_image(live: ApiObject, image: str) -> bool:
+    """True if a live service has another image, unless its tag was changed by hand.
+
+    An update also writes a compose file's tag to a label, and `docker service update` does not.
+    """
+    spec = Service(live)
+    return not images.is_same(image, spec.image) and image != spec.labels.get(
+        databases.IMAGE_LABEL
+    )
+
+
+async def has_open_run(client: SwarmClient, service_id: str) -> bool:
+    """True if a job is unfinished, and is not merely repeating a version that has succeeded."""
+    job, tasks, nodes = await convergence.read_service(client, service_id)
+    is_repeated = (
+        one_off_jobs.get_last_success(tasks).container == Service(job).container
+    )
+    return one_off_jobs.is_unfinished(job, tasks, nodes) and not is_repeated
+
+
+async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
+    """Implement the function `findKeptImage`, which takes `name`, `image` and `released`.
+
+    Return the live image, or a failed job's last successful image, which defaults to `released`.
+    Return `image` if the swarm does not know better.
+    """
+    image: str = arguments["image"]
+
+    async def read(client: SwarmClient) -> str:
+        services = await client.read_shared("/services", math.inf)
+        ids = [one["ID"] for one in services if Service(one).name == arguments["name"]]
+        if not ids:
+            return image
+        live, tasks, nodes = await convergence.read_service(client, ids[0])
+        spec = Service(live)
+        run = rollout_status.judge(live, tasks, nodes)
+        # A first retry that is still running may succeed.
+        has_failed = run.verdict is rollout_status.Verdict.FAILED or run.failures > len(
+            run.running
+        )
+        if has_failed and one_off_jobs.is_unfinished(live, tasks, nodes):
+            # One complete task of several does not show that their run has succeeded.
+            has_one_task = (
+                not spec.is_on_every_node and spec.job.get("TotalCompletions", 1) == 1
+            )
+            success = one_off_jobs.get_last_success(tasks if has_one_task else [])
+            return success.image or str(arguments["released"])
+        return spec.image if tasks and has_other_image(live, image) else image
+
+    found = await source.try_read(read) or image
+    # The program has chosen the credentials for the registry of `image`.
+    is_pullable = names.get_registry(found) == names.get_registry(image)
+    return {"image": found if is_pullable else image}

@@ -1,0 +1,218 @@
+"""One-off jobs and images after a killed or failed update, or after a refresh."""
+
+import copy
+from unittest import mock
+
+import pytest
+
+from azure_swarm.operate.health import inspection
+from azure_swarm.providers.swarm.services import convergence
+from tests.doubles import memory_tasks
+from tests.team import images
+from tests.team.lab import FAST, WEB
+from tests.team.model import kills
+from tests.team.one_source import Team
+
+PLAIN_UP = "up -s dev --yes --skip-preview"
+CANCEL = "cancel -s dev --yes"
+KEEP_IMAGES = "up --keep-images --yes"
+
+
+def long(*values):
+    return pytest.param(*values, marks=pytest.mark.long)
+
+
+def end_tasks(lab, name, **fields):
+    """Let the running tasks of a service exit with 0."""
+    for task_id in lab.tasks(name):
+        task = lab.machines["dev"].swarm.objects.tasks[task_id]
+        task["Status"]["State"] = "complete"
+        task.update(fields)
+
+
+def kill_migration(team):
+    """Kill `pulumi up` while its migration runs and the worker is updated. The lock remains."""
+    lab = team.lab
+    start = memory_tasks._start
+
+    def keep_running(task, fault):
+        return start(task, fault) | {"State": "running"}
+
+    def is_due():
+        versions = lab.running()
+        return lab.tasks("notes_migrate") and versions["worker"] == versions["migrate"]
+
+    with (
+        mock.patch.object(memory_tasks, "_start", keep_running),
+        kills.Kill(is_due) as kill,
+    ):
+        team.ada.pulumi(PLAIN_UP)
+    assert kill.has_happened
+
+
+def end_migration_when_awaited(team):
+    """End the migration once an update waits for it. Return web's versions by then."""
+    wait = convergence.wait_until_complete
+    versions = []
+
+    async def end_and_wait(client, name, *arguments, **options):
+        if name == "notes_migrate":
+            versions.append(team.lab.running()["web"])
+            end_tasks(team.lab, name)
+        await wait(client, name, *arguments, **options)
+
+    patch = mock.patch.object(convergence, "wait_until_complete", end_and_wait)
+    team.lab.enter_context(patch)
+    return versions
+
+
+@pytest.mark.parametrize(
+    ("command", "web"), [("up --yes", "v2"), long(KEEP_IMAGES, "v1")]
+)
+def test_an_update_waits_for_the_migration_of_a_killed_update(fast_lab, command, web):
+    team = Team(fast_lab)
+    team.release("v1")
+    team.commit("v2")
+    kill_migration(team)
+    refused = team.ada.run("up --yes")
+    team.ada.pulumi(CANCEL)
+    web_during_migration = end_migration_when_awaited(team)
+
+    repeated = team.ada.must(command)
+
+    assert refused.code
+    assert "was interrupted" not in refused.text
+    assert "The last run was interrupted" in repeated.text
+    assert web_during_migration == ["v1"]
+    assert team.migrations == ["v1", "v2"]
+    assert fast_lab.running()["web"] == web
+
+
+@pytest.mark.long
+def test_plain_pulumi_waits_for_the_migration_after_a_refresh(fast_lab):
+    team = Team(fast_lab)
+    team.release("v1")
+    team.commit("v2")
+    kill_migration(team)
+    team.ada.pulumi(CANCEL)
+    assert team.ada.pulumi("refresh -s dev --yes --skip-preview").code == 0
+    web_during_migration = end_migration_when_awaited(team)
+
+    assert team.ada.pulumi(PLAIN_UP).code == 0
+
+    assert web_during_migration == ["v1"]
+    assert team.migrations == ["v1", "v2"]
+
+
+@pytest.mark.long
+def test_a_rollback_undoes_only_the_killed_update_and_does_not_wait(fast_lab):
+    team = Team(fast_lab)
+    team.release("v1", "v2")
+    team.commit("v3")
+    kill_migration(team)
+    team.ada.pulumi(CANCEL)
+
+    team.ada.must("rollback --yes")
+
+    assert (fast_lab.running()["web"], fast_lab.running()["worker"]) == ("v2", "v2")
+    assert team.migrations == ["v1", "v2", "v3"]
+    assert len(fast_lab.tasks("notes_migrate", state="complete")) == 2
+
+
+def test_a_failed_job_keeps_its_last_successful_image_even_if_that_is_unrecorded(
+    fast_lab,
+):
+    team = Team(fast_lab)
+    team.release("v1")
+    team.commit("v2")
+    kill_migration(team)
+    team.ada.pulumi(CANCEL)
+    end_tasks(fast_lab, "notes_migrate")
+    team.fail_migration("v3")
+    team.commit("v3")
+    assert team.ada.pulumi(PLAIN_UP).code
+
+    team.ada.must(KEEP_IMAGES)
+
+    assert team.migrations == ["v1", "v2", "v3", "v2"]
+    assert fast_lab.running()["web"] == "v1"
+
+
+@pytest.mark.long
+def test_keeping_images_does_not_rerun_a_job_after_another_service_failed(fast_lab):
+    team = Team(fast_lab)
+    team.release("v1")
+    fast_lab.fails = lambda container: (
+        "Args" not in container and fast_lab.describe(container["Image"]) == "v2"
+    )
+    team.commit("v2")
+    assert team.ada.pulumi(PLAIN_UP).code
+
+    team.ada.must(KEEP_IMAGES)
+
+    assert team.migrations == ["v1", "v2"]
+    assert fast_lab.running()["web"] == "v1"
+
+
+@pytest.mark.long
+def test_a_worker_whose_bad_release_exits_with_success_is_rolled_back(fast_lab):
+    team = Team(
+        fast_lab, worker={"build": ".", "restart": "on-failure", "deploy": FAST}
+    )
+    team.release("good", "bad")
+    end_tasks(fast_lab, "notes_worker", DesiredState="shutdown")
+    team.ada.must("up --yes")
+
+    team.ada.must("rollback --yes")
+
+    assert fast_lab.running()["worker"] == "good"
+    assert fast_lab.tasks("notes_worker")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {},
+        {
+            "migrate": {
+                "build": ".",
+                "entrypoint": ["exit 0"],
+                "restart": "no",
+                "deploy": {"mode": "replicated"},
+            }
+        },
+    ],
+)
+def test_a_suspended_job_is_healthy_and_runs_with_the_fix(fast_lab, changes):
+    team = Team(fast_lab, **changes)
+    team.release("v1", "v2")
+    team.ada.must("rollback --yes")
+    suspended = team.ada.must("up --yes")
+
+    status = team.ada.run("status")
+    # The engines in memory cannot log in to a registry.
+    with mock.patch.object(inspection, "_list_refused_logins", return_value=[]):
+        doctor = team.ada.run("doctor")
+    team.release("v3")
+
+    assert "\nRun " not in suspended.text
+    assert "Healthy" in status.text
+    assert "notes_migrate" not in doctor.text
+    assert team.migrations == ["v1", "v2", "v3"]
+
+
+@pytest.mark.parametrize("machine", [long("ada"), "runner"])
+def test_a_registry_that_refuses_a_refresh_causes_no_restart(fast_lab, machine):
+    ada = fast_lab.start({"web": WEB})
+    ada.release("v1")
+    before = copy.deepcopy(fast_lab.specs()), fast_lab.tasks("notes_web")
+    checkout = ada if machine == "ada" else ada.clone(machine)
+    # pulumi-docker reports an image as deleted after any error of its registry.
+    with mock.patch.object(images._Push, "read", return_value=None):
+        checkout.must("refresh --yes")
+
+    checkout.must("up --yes")
+    checkout.must("up --yes")
+
+    assert (fast_lab.specs(), fast_lab.tasks("notes_web")) == before
