@@ -26,6 +26,8 @@ BACKEND_PORT = "backend port"
 _VARIABLE = "variable "
 _CONFIG = "config "
 _COMMANDS = {"Command": "entrypoint", "Args": "command", "Healthcheck": "health check"}
+STARTUP_PARTS = (_VARIABLE, _CONFIG, "entrypoint", "command")
+"""The prefixes of the parts that configure a container's process."""
 RESTORED_FIELDS = (*_COMMANDS, "Env", "Configs", "Image")
 """The fields of a ContainerSpec that a rollback changes."""
 _OTHER_PARTS = {

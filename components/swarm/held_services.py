@@ -7,6 +7,7 @@ from typing import Any
 import pulumi
 
 from azure_swarm import compose
+from azure_swarm.components.host import present
 from azure_swarm.components.swarm import env_values, release_record, service_images
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import ApiObject, Service, automation, databases
@@ -59,6 +60,9 @@ def decide(
         if one.group in pinned:
             wanted[key] = dataclasses.replace(wanted[key], follows_tag=False)
         hold = held.get(one.name)
+        if not hold and _keeps_code(update, one):
+            update.with_earlier_code.add(one.name)
+            parts[key] = _keep_port(update.record, one)
         decisions[key] = Decision(wanted[key], secret_parts[key], hold, parts[key])
     return decisions
 
@@ -102,6 +106,32 @@ def report(
         f"{state} until its source changes. To deploy it anyway, first run '{command}'.",
         stack,
     )
+
+
+def _keeps_code(update: release_record.Update, service: holds.Candidate) -> bool:
+    """True if a service keeps an image that may be older than its compose file."""
+    working = update.record.list_working(service.name)
+    if not working or update.request.promotion:
+        return False
+    is_promoted = service.is_built and update.record.promotion is not None
+    is_unchanged = working[0].has_source(service.version.source)
+    return update.keeps_images or (is_promoted and is_unchanged)
+
+
+def _keep_port(stored: record.Record, service: holds.Candidate) -> versions.Parts:
+    """Return the deployed backend port, unless a new command, variable or config may move it."""
+    deployed = Service(next(iter(present.list_specs(service.name)), None))
+    working, *_ = stored.list_working(service.name)
+    working = dataclasses.replace(working, backend_ports=deployed.backend_ports)
+    changes = working.list_changes(service.version)
+    is_configured = any(part.startswith(versions.STARTUP_PARTS) for part in changes)
+    if is_configured or versions.BACKEND_PORT not in changes:
+        return {}
+    pulumi.warn(
+        f"Service '{service.name}' keeps its backend port {working.backend_ports} until the "
+        "next release or promotion, because it keeps its image."
+    )
+    return {versions.BACKEND_PORT: working.backend_ports}
 
 
 def _list_secret_parts(spec: ApiObject, update: release_record.Update) -> set[str]:

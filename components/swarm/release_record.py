@@ -66,6 +66,8 @@ class Update:
     resources: Sequence[pulumi.Resource] = ()
     written: pulumi.Output[None] | None = None
     """Resolves when Pulumi has received the new record; None in a preview."""
+    with_earlier_code: set[str] = dataclasses.field(default_factory=set)
+    """The services that keep their running or promoted image, whatever the checkout has."""
     checked_commits: set[str] = dataclasses.field(default_factory=set)
     is_outdated: bool = False
     """Whether the user was warned that the project's checkout is missing a deployed commit."""

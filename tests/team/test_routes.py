@@ -192,6 +192,40 @@ def test_a_service_that_a_failed_migration_skipped_is_held_with_its_port(fast_la
     assert proxy.request(fast_lab, _URL) == ("notes_web:80", set())
 
 
+@pytest.mark.long
+def test_kept_images_keep_their_port_unless_a_variable_changes_too(fast_lab):
+    ada = start(fast_lab, private="/a")
+    commit(ada, "v2", port=81)
+
+    ada.must("up --keep-images --yes")
+    kept = proxy.request(fast_lab, f"{_URL}/a")
+    ada.compose({"web": site("web", port=81) | {"environment": {"PORT": "81"}}})
+    ada.must("up --keep-images --yes")
+
+    assert kept == ("notes_web:80", _LOGIN)
+    assert proxy.request(fast_lab, f"{_URL}/a") == ("notes_web:81", _LOGIN)
+
+
+@pytest.mark.long
+def test_a_new_port_and_less_protection_wait_for_the_promotion(fast_lab):
+    stacks = ("test", "prod")
+    ada = fast_lab.start({"web": site("web")}, stacks=stacks)
+    for stack in stacks:
+        ada.set(stack, sites="true", publicPorts=[80, 443], variables={"STAFF": "a:b"})
+    commit(ada, "v1", private="/a")
+    ada.must("up -s test --yes")
+    ada.must("promote --from test -s prod --yes")
+    commit(ada, "v2", port=81)
+    ada.must("up -s test --yes")
+
+    ada.must("up -s prod --yes")
+    kept = proxy.request(fast_lab, f"{_URL}/a", "prod")
+    ada.must("promote --from test -s prod --yes")
+
+    assert kept == ("notes_web:80", _LOGIN)
+    assert proxy.request(fast_lab, f"{_URL}/a", "prod") == ("notes_web:81", set())
+
+
 def test_an_unrecorded_port_changes_no_service_and_a_rollback_warns_of_it(fast_lab):
     with mock.patch.object(versions, "replace_backend_ports", lambda spec, _: spec):
         ada = start(fast_lab)

@@ -165,10 +165,8 @@ def _list_changes(step: _Object, ignored: Sequence[str]) -> dict[str, str]:
     old = step["old"].get("inputs") or {}
     new = step["new"].get("inputs") or {}
     if old.get("name") == routing.SERVICE:
-        ignored = [
-            *ignored,
-            f"spec.{routing.CONFIGS}",
-        ]  # Interim routes are our own change.
+        # Interim routes are our own change.
+        ignored = [*ignored, f"spec.{routing.CONFIGS}"]
     visible = values.changed_paths(old, new)
     kinds = {
         path: kind.removesuffix("-replace")

@@ -64,7 +64,8 @@ class RouteChange:
         held = {
             name
             for name in services.keys() & update.services.keys() - failed
-            if update.keeps_images or await update.services[name].is_held.future()
+            if name in update.with_earlier_code
+            or await update.services[name].is_held.future()
         }
         if not succeeded or not (failed or held):
             return declared
@@ -78,8 +79,8 @@ class RouteChange:
         exposed = held & transition.list_exposed(_parse(live), _parse(declared))
         for name in sorted(exposed):
             pulumi.warn(
-                f"Service '{name}' keeps its routes while it keeps its earlier version, "
-                "because the new routes would remove access control."
+                f"Service '{name}' keeps its routes until its next release or promotion, "
+                "because the new routes would remove access control from its current code."
             )
         if failed:
             # Pulumi skips the proxies, because they depend on every routed service.
@@ -98,17 +99,17 @@ class RouteChange:
         """Give the `ready` services their new routes, and all others their new protection."""
         waiting = {"", *routing.index_ports(live + declared)}.difference(ready)
         routes = pulumi.Output.secret(_combine(live, declared, waiting))
-        if error := (await self._invoke("writeRoutes", {"routes": routes})).get(
-            "error"
-        ):
-            failures.explain(
-                f"The update stops, because the routes could not be changed. {error}"
-            )
+        await self._invoke("writeRoutes", {"routes": routes})
 
     async def _invoke(self, function: str, args: pulumi.Inputs) -> Mapping[str, Any]:
         options = pulumi.InvokeOptions(provider=self._cluster.provider)
         token = f"swarm:index:{function}"
-        return await pulumi.runtime.invoke_async(token, args, options) or {}
+        result = await pulumi.runtime.invoke_async(token, args, options) or {}
+        if error := result.get("error"):
+            failures.explain(
+                f"The update stops, because the routes could not be changed. {error}"
+            )
+        return result
 
 
 def _parse(text: str) -> list[transition.Route]:

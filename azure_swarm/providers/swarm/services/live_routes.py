@@ -1,6 +1,7 @@
 """Reads and replaces the routes of the running proxies (docs/adr/releases.md)."""
 
 import base64
+import json
 from typing import Any
 
 from azure_swarm import values
@@ -10,7 +11,6 @@ from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
-    ignore_missing,
 )
 
 _SECONDS = 120
@@ -19,7 +19,7 @@ _SECONDS = 120
 async def read(source: SwarmClientSource, args: kit.Plain) -> kit.Plain:
     """Implement the function `readRoutes`, which returns `routes` and each service's `ports`.
 
-    With the argument `preview`, an unreachable swarm is not an error.
+    It returns an `error` if the swarm is unreachable, except with the argument `preview`.
     """
 
     async def ask(client: SwarmClient) -> kit.Plain:
@@ -27,9 +27,11 @@ async def read(source: SwarmClientSource, args: kit.Plain) -> kit.Plain:
         ports = {service.name: service.backend_ports.split() for service in services}
         return {"routes": values.Secret(await _read(client)), "ports": ports}
 
-    if args["preview"]:
-        return await source.try_read(ask) or {}
-    return await ask(source.get())
+    try:
+        reading = source.try_read(ask) if args["preview"] else ask(source.get())
+        return await reading or {}
+    except kit.ResourceError as error:
+        return {"error": str(error)}
 
 
 async def write(source: SwarmClientSource, args: kit.Plain) -> kit.Plain:
@@ -106,7 +108,9 @@ async def _index_configs(client: SwarmClient) -> dict[str, str]:
 
 
 async def _find_service(client: SwarmClient) -> Any:
-    return await ignore_missing(client.request("GET", f"/services/{routing.SERVICE}"))
+    query = {"filters": json.dumps({"name": [routing.SERVICE]})}
+    services = await client.request("GET", "/services", query=query)
+    return next((one for one in services if Service(one).name == routing.SERVICE), None)
 
 
 def _find_mount(service: ApiObject | None) -> Any:

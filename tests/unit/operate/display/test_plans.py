@@ -61,6 +61,32 @@ def test_a_service_has_downtime_if_all_its_tasks_stop_together(service, has_down
     assert ("notes_web" in plan.downtime) == has_downtime
 
 
+@pytest.mark.parametrize(
+    ("label", "ports", "expected"),
+    [
+        ("azure-swarm.backend-ports", "81", True),
+        ("traefik.http.services.web.loadbalancer.server.port", "81", True),
+        ("azure-swarm.backend-ports", "80 81", False),
+    ],
+)
+def test_a_replaced_backend_port_has_downtime(label, ports, expected):
+    old = {"spec": {"Labels": {label: "80"}}}
+    new = {"spec": {"Labels": {"azure-swarm.backend-ports": ports}}}
+    step = make_step("update", tokens.SERVICE, "web", old=old, new=new)
+
+    assert ("from 80 to 81" in str(make_plan(step).downtime)) == expected
+
+
+def test_of_a_route_change_only_a_removed_host_name_is_downtime():
+    names = {"old": {"names": ["a.org", "b.org"]}, "new": {"names": ["b.org", "c.org"]}}
+    restart = make_service("update", replicas(1))
+    restart.old["name"] = "sites_certificates"
+
+    plan = make_plan(make_step("update", tokens.SITES, "sites", **names), restart)
+
+    assert plan.downtime == {"a.org": "The sites no longer serve this host name."}
+
+
 def test_an_unchanged_single_task_may_stop_when_a_host_is_drained():
     plan = make_plan(make_service("same", replicas(1)), make_node("delete"))
 
