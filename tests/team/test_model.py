@@ -1,19 +1,25 @@
 """The model of Pulumi and the real engine reach the same swarm and the same state."""
 
+import os
+import signal
+import subprocess
+
 import pytest
 
+from tests import waiting
 from tests.team.fast_lab import FastLab
-from tests.team.lab import Lab
-from tests.team.model import engine, values
+from tests.team.lab import WEB, Lab
+from tests.team.model import engine, kills, values
 from tests.team.simulation import application, scenarios
 from tests.team.simulation.team import Event, Team
 
+_UP = "up -s dev --yes --skip-preview"
 _MARKS = ("delete", "initErrors", "pendingReplacement", "protect")
 _FAILED_RELEASE = scenarios.Scenario(
-    application.Application(env_files=()),
+    application.Application(env_files=(), omitted=("worker",), has_sites=False),
     [
         Event("pulumi_up"),
-        Event("edit", subject="web", value="broken"),
+        Event("edit", subject="notes", value="badsql"),
         Event("up", "ci"),
     ],
 )
@@ -23,17 +29,31 @@ _EVERY_COMMAND = scenarios.Scenario(
         Event("up"),
         Event("edit", subject="config", value="v1"),
         Event("pulumi_up", "bob"),
-        Event("edit", subject="web", value="typo"),
+        Event("edit", subject="notes", value="typo"),
         Event("up", "ci"),
         Event("rollback", "bob"),
-        Event("revert", subject="web"),
+        Event("revert", subject="notes"),
         Event("refresh", "ci"),
         Event("up", "ci"),
         Event("import_env", "bob", "prod"),
         Event("promote", "ci", "prod"),
     ],
 )
-_RANDOM = scenarios.generate(1)
+# The job fails while the blog updates. Plain Pulumi finishes that step, and begins no other.
+_PLAIN_FAILURE = scenarios.Scenario(
+    application.Application(env_files=(), omitted=("worker",)),
+    [
+        Event("pulumi_up"),
+        Event("edit", subject="notes", value="badsql"),
+        Event("edit", subject="blog port", value="8001"),
+        Event("pulumi_up"),
+        Event("fix", value="v1"),
+        Event("pulumi_up"),
+    ],
+)
+_RANDOM = scenarios.Scenario(
+    application.Application(), scenarios.generate(2).events[:10]
+)
 
 
 def _outline(properties):
@@ -61,8 +81,9 @@ def _play(lab, scenario):
         team = Team(lab, scenario.app)
         for event in scenario.events:
             if team.play(event) and event.kind in (*scenarios.COMMANDS, "refresh"):
-                versions = application.observe(lab, event.stack).versions
-                steps.append(versions | _read_state(team.laptops["ada"], event.stack))
+                versions = team.swarms[event.stack].now.specs
+                ada = team.repository.laptops["ada"]
+                steps.append(versions | _read_state(ada, event.stack))
     return team.story, steps
 
 
@@ -71,11 +92,8 @@ def _play(lab, scenario):
     [
         pytest.param(_FAILED_RELEASE, id="failed-release"),
         pytest.param(_EVERY_COMMAND, id="every-command", marks=pytest.mark.long),
-        pytest.param(
-            scenarios.Scenario(_RANDOM.app, _RANDOM.events[:16]),
-            id="random",
-            marks=pytest.mark.long,
-        ),
+        pytest.param(_PLAIN_FAILURE, id="plain-failure", marks=pytest.mark.long),
+        pytest.param(_RANDOM, id="random", marks=pytest.mark.long),
     ],
 )
 def test_the_model_behaves_as_the_real_engine_does(tmp_path, scenario):
@@ -84,3 +102,60 @@ def test_the_model_behaves_as_the_real_engine_does(tmp_path, scenario):
 
     assert story == real_story
     assert steps == real_steps
+
+
+def _kill_model(checkout, condition):
+    with kills.Kill(condition):
+        checkout.pulumi(_UP)
+
+
+def _kill_pulumi(checkout, condition):
+    lab = checkout.lab
+    lab.active = checkout
+    del lab.variables["PULUMI_SKIP_CHECKPOINTS"]
+    with subprocess.Popen(
+        ["pulumi", *_UP.split()],
+        cwd=checkout.folder / "deploy",
+        env=lab.variables,
+        start_new_session=True,
+    ) as process:
+        try:
+            waiting.wait_for(condition, 120, "the rollout")
+        finally:
+            os.killpg(process.pid, signal.SIGKILL)
+
+
+def _read_unfinished(checkout):
+    """Return the services with pending operations, and the number of recorded updates."""
+    deployment = checkout.pulumi("stack export -s dev").json["deployment"]
+    pending = {
+        (operation["type"], operation["resource"]["urn"].rpartition("::")[2])
+        for operation in deployment.get("pending_operations", ())
+        if operation["resource"]["type"] == "swarm:index:Service"
+    }
+    return pending, len(checkout.pulumi("stack history --json -s dev").json)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("fixture", "kill"), [("fast_lab", _kill_model), ("lab", _kill_pulumi)]
+)
+def test_a_killed_update_leaves_its_lock_and_pending_operations(request, fixture, kill):
+    lab = request.getfixturevalue(fixture)
+    ada = lab.start({"web": WEB})
+    ada.release("v1")
+    job = {"build": "web", "deploy": {"mode": "replicated-job"}}
+    slow_web = WEB | {"deploy": {"update_config": {"monitor": "1h"}}}
+    ada.compose({"web": slow_web, "job": job | {"entrypoint": ["sleep 3600"]}})
+    ada.code("v2")
+
+    kill(ada, lambda: lab.running() == {"web": "v2", "job": "v2"})
+
+    creation = ("creating", "notes_job")
+    assert _read_unfinished(ada) == ({creation, ("updating", "notes_web")}, 1)
+    assert "the stack is currently locked" in ada.pulumi(_UP).text
+
+    ada.pulumi("cancel -s dev --yes")
+    ada.compose({"web": WEB})
+    assert ada.pulumi(_UP).code == 0
+    assert _read_unfinished(ada) == ({creation}, 2)

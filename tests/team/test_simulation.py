@@ -9,5 +9,5 @@ from tests.team.simulation import scenarios
 def test_every_machine_deploys_the_same_and_no_bad_release_stays():
     outcome = scenarios.play(scenarios.generate(1))
 
-    assert not outcome.fault, str(outcome)
+    assert not outcome.violations, str(outcome)
     assert {event.kind for event in outcome.scenario.events} >= {*scenarios.COMMANDS}

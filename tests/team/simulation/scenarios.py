@@ -1,28 +1,21 @@
 """Scenarios of a team: a seed makes one, and a failure is reduced to its fewest events."""
 
-import contextlib
 import dataclasses
-import io
 import pathlib
 import random
 import tempfile
 import traceback
+from unittest import mock
+
+import yaml
 
 from tests.team import fast_lab
-from tests.team.simulation import application, oracle, team
+from tests.team.simulation import application, habits, team
 
 COMMANDS = ("up", "pulumi_up", "promote", "rollback")
 """The kinds of events that deploy."""
 LENGTH = 50
 """How many events of a scenario are played."""
-_PEOPLE = ("ada", "bob")
-_CODE = ("web", "web", "web", "migrate", "db", "cache", "command", "variable", "config")
-_FAULTS = (
-    ("web", "typo"),
-    ("web", "broken"),
-    ("variable", "broken"),
-    ("migrate", "broken"),
-)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -35,20 +28,19 @@ class Scenario:
 
 @dataclasses.dataclass
 class Outcome:
-    """How a scenario went. It ends with the first invariant that does not hold."""
+    """How a scenario went."""
 
     scenario: Scenario
     """The scenario with only the events that have happened."""
     story: list[str]
-    fault: str = ""
-    """The invariant that does not hold, if any."""
-    evidence: str = ""
+    violations: dict[str, str] = dataclasses.field(default_factory=dict)
+    """The output of the command for each invariant that does not hold."""
 
     def __str__(self):
-        story = [f"  {line}" for line in self.story]
-        return "\n".join(
-            [str(self.scenario.app), *story, f"Violated: {self.fault}", self.evidence]
-        )
+        lines = [str(self.scenario.app), *(f"  {line}" for line in self.story)]
+        for invariant, output in self.violations.items():
+            lines += [f"Violated: {invariant}", output]
+        return "\n".join(lines)
 
 
 def generate(seed):
@@ -59,83 +51,25 @@ def generate(seed):
         builds_database=pick.random() < 0.6,
         env_files=pick.choice([both, both, both, (".env",), ()]),
         order=pick.choice(["stop-first", "start-first"]),
+        ignores_compose=pick.random() < 0.5,
+        omitted=pick.choice([(), (), (), ("migrate",), ("migrate",), ("worker",)]),
     )
-    events = [team.Event("up")]
+    events = [team.Event("import_env"), team.Event("pulumi_up")]
+    if pick.random() < 0.8:
+        events.append(team.Event("import_env", "bob", "prod"))
+    events.append(team.Event(pick.choice(["promote", "promote", "up"]), stack="prod"))
     while len(events) < 2 * LENGTH:
-        events += _make_task(pick, len(events))
+        events += habits.Work(pick, len(events)).list_events()
     return Scenario(app, events)
 
 
-def _make_task(pick, number):
-    """Return a few events that belong together, such as a commit and its deployment."""
-    stack = pick.choice(application.STACKS)
-
-    def change(kind, subject="", value="v"):
-        return team.Event(
-            kind, pick.choice(_PEOPLE), stack, subject, f"{value}{number}"
-        )
-
-    def command(kind, subject="", age=None):
-        actor = pick.choice([*_PEOPLE, "ci"])
-        return team.Event(
-            kind, actor, stack, subject, age=age, is_stale=pick.random() < 0.1
-        )
-
-    def deploy():
-        if stack == "prod" and pick.random() < 0.5:
-            promotion = command("promote", age=pick.choice([None, None, None, 0, 1, 2]))
-            return [*maybe(dataclasses.replace(command("up"), stack="test")), promotion]
-        if pick.random() < 0.15:
-            return [command("pulumi_up")]
-        return [
-            command(
-                "up", pick.choice([""] * 9 + ["--keep-images", "--pull", "--build"])
-            )
-        ]
-
-    def maybe(*events):
-        return events if pick.random() < 0.5 else ()
-
-    code = pick.choice(_CODE)
-    faulty, fault = pick.choice(_FAULTS)
-    setting = f"{stack} {pick.choice(['level', 'colleague'])}"
-    named = pick.choice([""] * 16 + ["db", "db", "migrate", "migrate"])
-    rollback = command("rollback", named, pick.choice([None] * 6 + [0, 1, 2, 3]))
-    release = [
-        change("edit", code),
-        *maybe(change("edit", pick.choice(_CODE))),
-        *deploy(),
-    ]
-    failure = [*maybe(change("edit", code)), change("edit", faulty, fault), *deploy()]
-    tasks = [
-        (3, release),
-        (3, [*release, rollback, *maybe(*maybe(change("revert", code)), *deploy())]),
-        (3, [*failure, *maybe(rollback), change("revert", faulty), *maybe(*deploy())]),
-        (3, [change("edit", setting), *deploy()]),
-        (1, [change("edit", setting), command("up", "--keep-images")]),
-        (2, [change("edit_env"), *maybe(change("import_env")), *deploy()]),
-        (
-            2,
-            [
-                change("move_tag", pick.choice(["cache", "db"])),
-                *maybe(command("up", "--pull")),
-            ],
-        ),
-        (2, [command("refresh"), *maybe(*deploy())]),
-        (2, [rollback]),
-        (1, [command("lift")]),
-        (2, deploy()),
-    ]
-    weights, choices = zip(*tasks, strict=True)
-    return pick.choices(choices, weights)[0]
-
-
-def play(scenario):
+def play(scenario, *, keeps_going=False):
     """Play a scenario on the model of Pulumi, and check the invariants after each event."""
     with (
         tempfile.TemporaryDirectory() as folder,
         fast_lab.FastLab(pathlib.Path(folder)) as lab,
-        contextlib.redirect_stdout(io.StringIO()),
+        # Each run of the program parses the same files, and this loader is much faster.
+        mock.patch.object(yaml, "safe_load", _load_yaml),
     ):
         people = team.Team(lab, scenario.app)
         happened = []
@@ -145,15 +79,16 @@ def play(scenario):
                 happened.append(event)
                 if not people.play(event):
                     happened.pop()
-                if len(happened) == LENGTH:
+                if (people.violations and not keeps_going) or len(happened) == LENGTH:
                     break
-        except oracle.Violation as violation:
-            outcome.fault, evidence = violation.args
-            outcome.evidence = f"{evidence}\n{people.output}"
         except Exception:
-            outcome.fault = "No command crashes"
-            outcome.evidence = traceback.format_exc()
+            people.violations["No command crashes."] = traceback.format_exc()
+        outcome.violations = people.violations
         return outcome
+
+
+def _load_yaml(text):
+    return yaml.load(text, yaml.CSafeLoader)
 
 
 def reduce(failure):
@@ -165,6 +100,7 @@ def reduce(failure):
             fewer = events[: max(end - size, 1)] + events[end:]
             if end < len(events) and fewer != events:
                 outcome = play(Scenario(failure.scenario.app, fewer))
-                failure = outcome if outcome.fault == failure.fault else failure
+                if outcome.violations.keys() == failure.violations.keys():
+                    failure = outcome
         size = min(size, len(failure.scenario.events)) // 2
     return failure

@@ -1,16 +1,20 @@
-"""Two people with laptops, and CI with a fresh runner for each job."""
+"""Plays the events of a team, and checks the invariants after each command."""
 
 import dataclasses
-import functools
-import itertools
 import re
+from unittest import mock
 
-from azure_swarm.providers.swarm.types import keys
-from tests.team.simulation import application, oracle
+from azure_swarm.operate.health import endpoints, site_probes
+from tests.team.model import kills
+from tests.team.simulation import application, history, invariants, repository, swarms
 
-_ADVICE = re.compile(r"azure-swarm (env import[^'`\n]*?) --cloud azure")
+_IMPORT = re.compile(r"azure-swarm (env import[^'`\n]*?) --cloud azure")
+_ADVICE = re.compile(r"[Rr]un 'azure-swarm ((?:up|promote|rollback)\b[^']*)'")
+_ADVICE_WORKS = "The advice after a failure leads to one complete release."
 _SIGNALS = 128
 _SECRET = "private-value"
+_SECONDS_TO_NOTICE = 30
+"""How long the swarm continues after a kill, before anybody runs the next command."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -21,99 +25,111 @@ class Event:
     actor: str = "ada"
     stack: str = "test"
     subject: str = ""
-    """A key of the commit, a service, or an option of `up`."""
+    """A key of the commit, a role, an option of `up`, or whose advice to follow."""
     value: str = ""
     age: int | None = None
     """Names a release: 0 is the newest, 1 the one before."""
     is_stale: bool = False
     """Whether the person has forgotten to pull."""
+    kill: int | str | None = None
+    """Kills the command after this many changes in the swarm, or when a role starts."""
 
 
 class Team:
-    """The checkouts, the branch main, and an oracle for each stack."""
+    """Each kind of event is a method, which returns False if the event is impossible now."""
 
     def __init__(self, lab, app):
         self.story = []
         """One line for each thing that has happened."""
-        self.output = ""
-        """The output of the last command."""
+        self.violations = {}
+        """The output of the command for each invariant that has been violated."""
+        self.swarms = swarms.Swarms(lab)
+        self.repository = repository.Repository(lab, app)
         self._lab = lab
         self._app = app
-        self._jobs = itertools.count(1)
-        self._oracles = {
-            stack: oracle.Oracle(app, stack, lab.tags) for stack in application.STACKS
-        }
-        lab.fails = self._fails_health_check
+        test = history.History(app, "test", lab.tags)
+        prod = history.History(app, "prod", lab.tags, upstream=test)
+        self._histories = {"test": test, "prod": prod}
+        self._last_deployments = {}
+        self._local_secrets = {}
 
-        commit = application.FIRST_COMMIT
-        files = app.make_files(commit) | app.make_env_files(f"{_SECRET}-ada")
-        files[".gitignore"] = "*.env\n"
-        ada = lab.start(
-            files=files, stacks=application.STACKS, **app.make_compose(commit)
+        # The sites exist only in memory, so `status` must not connect to them.
+        lab.enter_context(mock.patch.object(endpoints, "probe_all", return_value={}))
+        lab.enter_context(
+            mock.patch.object(site_probes, "take_survey", return_value=None)
         )
-        self._main = []
-        # The commit in each checkout, and the value in its env files.
-        self._commits = {}
-        self._local = {}
-        self._push(ada, commit)
-        self.laptops = {"ada": ada, "bob": ada.clone("bob")}
-        self.laptops["bob"].variables["PULUMI_OPTION_SKIP_PREVIEW"] = "true"
-        self._commits["bob"] = commit
-        for name in self.laptops:
+        for name in self.repository.laptops:
             self.edit_env(Event("edit_env", name, value=name))
         self.story.clear()
 
     def play(self, event):
-        """Call the method of an event's kind. False if the event is impossible now."""
         return getattr(self, event.kind)(event)
 
     def edit(self, event):
-        """Commit a change of code, compose file, config, settings or people."""
-        if self._main[-1][event.subject] == event.value:
+        """Commit a change of code, services, routes, config, settings or people."""
+        head = self.repository.head
+        if head[event.subject] == event.value:
             return False
-        self.story.append(f"{event.actor} commits {event.subject} = {event.value}")
-        self._push(
-            self._pull(event.actor), self._main[-1] | {event.subject: event.value}
-        )
+        self._tell(f"{event.actor} commits {event.subject} = {event.value!r}")
+        laptop = self.repository.pull(event.actor)
+        self.repository.push(laptop, head | {event.subject: event.value})
         return True
 
     def revert(self, event):
         """Commit the last good value before the current one."""
-        values = [commit[event.subject] for commit in self._main]
-        earlier = [
-            value for value in values if value != values[-1] and value.startswith("v")
-        ]
-        return bool(earlier) and self.edit(
-            dataclasses.replace(event, value=earlier[-1])
-        )
+        *earlier, current = [commit[event.subject] for commit in self.repository.main]
+        for value in reversed(earlier):
+            if value != current and not application.is_faulty(value):
+                return self.edit(dataclasses.replace(event, value=value))
+        return False
+
+    def fix(self, event):
+        """Remove every cause of a failure, with the event's value or else by reverting."""
+        watcher = self.swarms[event.stack]
+        was_locked = watcher.has_locked_table
+        if was_locked:
+            self._tell(f"the table in {event.stack} is unlocked")
+            watcher.has_locked_table = False
+        head = self.repository.head
+        faulty = [key for key in head if application.is_faulty(str(head[key]))]
+        for key in faulty:
+            change = self.edit if event.value else self.revert
+            change(dataclasses.replace(event, subject=key))
+        return was_locked or bool(faulty)
+
+    def lock_table(self, event):
+        """Let the migrations of a stack fail until the next fix."""
+        self._tell(f"a table in {event.stack} is locked")
+        self.swarms[event.stack].has_locked_table = True
+        return True
 
     def edit_env(self, event):
         """Change the env files on a laptop."""
         if not self._app.env_files:
             return False
-        self.story.append(
-            f"{event.actor} writes {event.value} into the local env files"
-        )
-        self._local[event.actor] = f"{_SECRET}-{event.value}"
-        for name, text in self._app.make_env_files(self._local[event.actor]).items():
-            self.laptops[event.actor].write(name, text)
+        self._tell(f"{event.actor} writes {event.value} into the local env files")
+        secret = self._local_secrets[event.actor] = f"{_SECRET}-{event.value}"
+        for name, text in self._app.make_env_files(secret).items():
+            self.repository.laptops[event.actor].write(name, text)
         return True
 
     def import_env(self, event):
         """Store a laptop's env files in a stack."""
         if self._app.env_files:
-            self._import(event.actor, event.stack, f"env import -s {event.stack}")
+            self._import(event, "env import")
         return bool(self._app.env_files)
 
     def move_tag(self, event):
         """Let the publisher of an image push to its tag."""
-        if tag := self._app.find_tag(self._main[-1], event.subject):
-            self.story.append(f"the tag {tag} moves to {event.value}")
-            self._lab.tags[tag] = event.value
-        return bool(tag)
+        if self._app.is_built(event.subject):
+            return False
+        tag = self._app.get_code(self.repository.head, event.subject)
+        self._tell(f"the tag {tag} moves to {event.value}")
+        self._lab.tags[tag] = event.value
+        return True
 
     def up(self, event):
-        if event.subject and not self._oracles[event.stack].good:
+        if event.subject and not self._histories[event.stack].good:
             return False
         self._deploy(event, f"up --yes {event.subject}")
         return True
@@ -123,163 +139,194 @@ class Team:
         return True
 
     def promote(self, event):
-        source = self._oracles["test"]
-        if not source.good:
+        if not self._histories["test"].good:
             return False
         line = "promote --from test --yes"
         if number := self._find_release("test", event.age):
             line += f" --release {number}"
-        last = number or source.current
-        versions = [release for key, release in source.releases.items() if key <= last]
-        self._deploy(dataclasses.replace(event, stack="prod"), line, versions)
+        self._deploy(dataclasses.replace(event, stack="prod"), line)
         return True
 
     def rollback(self, event):
-        judge = self._oracles[event.stack]
-        if not judge.good:
+        if not self._histories[event.stack].good:
             return False
-        number = self._find_release(event.stack, event.age)
-        line = f"rollback {number or ''} --yes"
-        if event.subject:
-            line += f" --service {event.subject}"
-        checkout = self._open(event)
-        result = self._run(checkout, event.stack, line)
-        judge.check_rollback(
-            number, event.subject, result.code, self._observe(event.stack)
-        )
-        if result.code == 0:
-            rows = checkout.must(f"releases --json -s {event.stack}").json
-            running = (row["number"] for row in rows if row["running"])
-            judge.check_running(next(running, None))
+        line = f"rollback {self._find_release(event.stack, event.age) or ''} --yes"
+        services = self.swarms[event.stack].now.specs
+        if named := [
+            one for one in services if application.get_role(one) == event.subject
+        ]:
+            line += f" --service {named[-1]}"
+        self._run(event, line)
         return True
 
     def lift(self, event):
-        self._oracles[event.stack].lift()
-        return self._run_without_effect(event, "rollback --lift --yes")
+        return self._maintain(event, "rollback --lift --yes")
 
     def refresh(self, event):
-        return self._run_without_effect(event, "refresh --yes")
+        return self._maintain(event, "refresh --yes")
 
-    def _run_without_effect(self, event, line):
-        judge = self._oracles[event.stack]
-        if not judge.good:
+    def follow_advice(self, event):
+        """Run the commands that a failed deployment printed, or those that `status` prints."""
+        failure = self._last_deployments.get(event.stack)
+        if not failure or failure.code == 0 or not failure.has_changed_services:
             return False
-        result = self._run(self._open(event), event.stack, line)
-        oracle.require(result.code == 0, f"'{line}' works on every machine")
-        judge.check_unchanged(self._observe(event.stack))
+        text = failure.text
+        if event.subject == "status" or failure.is_killed or "pulumi" in failure.words:
+            text = self._run(event, "status").text
+        lines = list(dict.fromkeys(_ADVICE.findall(" ".join(text.split()))))
+        self._tell(f"{event.actor} follows the advice {lines}")
+
+        for line in lines:
+            if not line.startswith("rollback"):
+                self.fix(event)
+            if line.startswith("promote") and not self._is_head_tested():
+                self._deploy(Event("up"), "up --yes")
+            command = self._deploy(event, f"{line} --yes")
+            codes = command.after.list_codes("notes")
+            if command.code or len(codes) > 1:
+                self._report(_ADVICE_WORKS, f"notes runs {sorted(codes)}", command)
         return True
 
-    def _deploy(self, event, line, promoted=None):
-        judge = self._oracles[event.stack]
-        checkout = self._open(event)
-        commit = self._commits[checkout.name]
-        builds = len(checkout.builds)
-        result = self._run(checkout, event.stack, line)
+    def _is_head_tested(self):
+        release = self._histories["test"].current
+        return release and release.commit is self.repository.head
 
-        advice = _ADVICE.findall(result.text)
-        is_stored = all(
-            f"{event.stack} {name}" in commit for name in self._app.env_files
-        )
-        if result.code and advice and not is_stored:
-            judge.check_unchanged(self._observe(event.stack))
-            person = event.actor if event.actor in self.laptops else "ada"
-            for command in dict.fromkeys(advice):
-                self._import(person, event.stack, command)
-            self._deploy(dataclasses.replace(event, is_stale=False), line, promoted)
-            return
+    def _maintain(self, event, line):
+        if not self._histories[event.stack].good:
+            return False
+        command = self._run(event, line)
+        if command.code:
+            self._report("Maintenance works on every machine.", line, command)
+        return True
 
-        request = oracle.Request(commit, event.subject, promoted)
-        judge.check_deployment(request, result.code, self._observe(event.stack))
-        if promoted or event.subject == "--keep-images":
-            oracle.require(len(checkout.builds) == builds, "The command builds nothing")
-        if result.code == 0:
-            rows = checkout.must(f"releases --json -s {event.stack}").json
-            number = max((row["number"] for row in rows), default=0)
-            self.story[-1] += f", release {number}"
-            judge.check_release(number)
+    def _deploy(self, event, line):
+        """Run a deployment. If it asks for the env files, import them and repeat it."""
+        command = self._run(event, line)
+        if command.code and (advice := _IMPORT.findall(command.text)):
+            for advised in dict.fromkeys(advice):
+                self._import(event, advised)
+            command = self._run(dataclasses.replace(event, is_stale=False), line)
+        self._last_deployments[event.stack] = command
+        return command
 
-    def _import(self, person, stack, line):
-        checkout = self._pull(person)
-        result = self._run(checkout, stack, line.replace(f"-s {stack}", ""))
-        oracle.require(result.code == 0, "The advice of a refusal works")
+    def _import(self, event, line):
+        person = event.actor if event.actor in self.repository.laptops else "ada"
+        command = self._run(Event("import_env", person, event.stack), line)
+        if command.code:
+            self._report("The advice of a refusal works.", line, command)
         named = set(line.split()) & set(self._app.env_files)
         stored = {
-            f"{stack} {name}": self._local[person]
+            f"{event.stack} {name}": self._local_secrets[person]
             for name in named or self._app.env_files
         }
-        self._push(checkout, self._main[-1] | stored)
+        laptop = self.repository.laptops[person]
+        self.repository.push(laptop, self.repository.head | stored)
 
-    def _run(self, checkout, stack, line):
-        line = " ".join([*line.split(), "-s", stack])
-        behind = (
-            " (not pulled)" if self._commits[checkout.name] != self._main[-1] else ""
-        )
-        self.story.append(f"{checkout.name}{behind}$ {line}")
-        if line.startswith("pulumi "):
-            result = checkout.pulumi(line.removeprefix("pulumi "))
-        else:
-            result = checkout.run(line)
-        if result.code > _SIGNALS:
+    def _run(self, event, line):
+        """Run a command, check it, and add it to the stack's history."""
+        checkout = self._open(event)
+        words = line.replace("--cloud azure", "").split()
+        if "-s" not in words:
+            words += ["-s", event.stack]
+        commit = self.repository.get_commit(checkout)
+        commands = {
+            stack: history.Command([], commit, self.swarms[stack].begin_recording())
+            for stack in application.STACKS
+        }
+        command = commands[event.stack]
+        command.words = words
+        if "promote" in words:
+            self._note_promotion(command)
+
+        behind = "" if commit is self.repository.head else " (not pulled)"
+        self.story.append(f"{checkout.name}{behind}$ {' '.join(words)}")
+        self._execute(event, checkout, command)
+        self.story[-1] += f" -> {_describe(command)}"
+
+        if _SECRET in command.text:
+            self._report("No command prints a secret.", "", command)
+        if "Traceback" in command.text:
+            self._report("No command crashes.", "", command)
+        for stack, observed in commands.items():
+            past = self._histories[stack]
+            violations = dict(invariants.list_violations(observed, past))
+            for invariant, evidence in violations.items():
+                self._report(invariant, evidence, command)
+        self._histories[event.stack].add(command)
+        return command
+
+    def _note_promotion(self, command):
+        test = self._histories["test"]
+        number = command.find_number()
+        command.promoted = test.releases[number] if number else test.current
+        if release := command.promoted:
+            command.is_behind = command.commit["number"] < release.commit["number"]
+
+    def _execute(self, event, checkout, command):
+        watcher = self.swarms[event.stack]
+        line = " ".join(command.words)
+        checkout.builds.clear()
+        with kills.Kill(lambda: _is_due(event.kill, command)) as kill:
+            if line.startswith("pulumi "):
+                result = checkout.pulumi(line.removeprefix("pulumi "))
+            else:
+                result = checkout.run(line)
+
+        if kill.has_happened:
+            command.is_killed = True
+            watcher.prolong_migrations(2 * _SECONDS_TO_NOTICE)
+            watcher.wait(_SECONDS_TO_NOTICE)
+            checkout.pulumi(f"cancel --yes -s {event.stack}")
+        elif result.code > _SIGNALS:
             # The command ran in this process, so it caught a signal for the simulation.
             raise KeyboardInterrupt
-        self.story[-1] += " -> fails" if result.code else " -> succeeds"
-        self.output = result.text
+        else:
+            command.code = result.code
+            command.text = result.text
+        watcher.wait_for_proxies()
 
-        oracle.require(_SECRET not in result.text, "No command prints a secret")
-        oracle.require("Traceback" not in result.text, "No command crashes")
-        for other in self._oracles.keys() - {stack}:
-            self._oracles[other].check_unchanged(self._observe(other))
-        return result
+        # Every stack builds the images of the built-in proxy itself.
+        command.has_built = bool(set(checkout.builds) - {"ours"})
+        command.has_locked_table = watcher.has_locked_table
+        command.people = watcher.list_people()
+        if command.rolls_back or (command.deploys and command.code == 0):
+            command.listed = checkout.must(f"releases --json -s {event.stack}").json
 
     def _open(self, event):
         """Return the checkout in which an event's command runs."""
-        if event.actor in self.laptops:
-            return (
-                self.laptops[event.actor] if event.is_stale else self._pull(event.actor)
-            )
-        runner = self._origin.clone(f"runner-{next(self._jobs)}")
-        self._commits[runner.name] = self._main[-1]
-        return runner
-
-    def _pull(self, person):
-        laptop = self.laptops[person]
-        if self._commits[person] is not self._main[-1]:
-            laptop.git("fetch", str(self._origin.folder), "main")
-            laptop.git("reset", "--hard", "FETCH_HEAD")
-            self._commits[person] = self._main[-1]
-        return laptop
-
-    def _push(self, laptop, commit):
-        """Write a commit's files, and make it the head of main."""
-        laptop.compose(**self._app.make_compose(commit))
-        for name, text in self._app.make_files(commit).items():
-            laptop.write(name, text)
-        for stack in application.STACKS:
-            people = ["ada", commit[f"{stack} colleague"]]
-            laptop.set(
-                stack,
-                operators={name: _create_key(name) for name in people},
-                variables={"LEVEL": commit[f"{stack} level"]},
-            )
-        laptop.commit()
-        self._origin = laptop
-        self._main.append(commit)
-        self._commits[laptop.name] = commit
+        if event.is_stale and event.actor in self.repository.laptops:
+            return self.repository.laptops[event.actor]
+        return self.repository.pull(event.actor)
 
     def _find_release(self, stack, age):
-        numbers = sorted(self._oracles[stack].releases, reverse=True)
+        numbers = sorted(self._histories[stack].releases, reverse=True)
         return None if age is None else numbers[min(age, len(numbers) - 1)]
 
-    def _observe(self, stack):
-        return application.observe(self._lab, stack)
+    def _tell(self, line):
+        self.story.append(line)
+        print(line)
 
-    def _fails_health_check(self, container):
-        return (
-            "broken"
-            in f"{self._lab.describe(container['Image'])} {container.get('Env')}"
-        )
+    def _report(self, invariant, evidence, command):
+        self.story.append(f"  VIOLATED: {invariant} {evidence}")
+        self.violations.setdefault(invariant, command.text)
 
 
-@functools.cache
-def _create_key(name):
-    return keys.create_authority(name)["operatorPublicKey"]
+def _is_due(kill, command):
+    if isinstance(kill, str):
+        return any(task.role == kill for task in command.started)
+    return kill is not None and len(command.recording.moments) > kill
+
+
+def _describe(command):
+    """Return how a command ended, and what runs if it has changed a service."""
+    parts = ["fails" if command.code else "succeeds"]
+    if command.is_killed:
+        parts = ["is killed"]
+    parts += [f"release {row['number']}" for row in command.listed if row["running"]]
+    if command.has_changed_services:
+        for service, version in sorted(command.after.running.items()):
+            parts.append(f"{service.partition('_')[2]} {version.code}")
+    job = command.after.migration
+    if job != command.before.migration:
+        parts.append(f"migration {job.version.code} {job.state}")
+    return ", ".join(parts)

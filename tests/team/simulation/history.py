@@ -1,0 +1,368 @@
+"""What people have asked of a stack, and what its swarm then ran.
+
+The history never reads the release record, and does not know which machine ran a command.
+So a command passes only if every machine would deploy the same.
+"""
+
+import collections
+import dataclasses
+
+from tests.team.simulation import application, swarms
+
+RESTORABLE = ("code", "command", "variable", "config")
+
+
+@dataclasses.dataclass(frozen=True)
+class Release:
+    """A commit, and the long-running services after its successful deployment."""
+
+    commit: dict
+    running: dict[str, swarms.Version]
+    responding: frozenset[str]
+    """The sites that responded."""
+    digests: frozenset[str]
+    """The digests of all services, including the migration."""
+
+    def get_version(self, source):
+        return _select(self.running, source)[0]
+
+
+@dataclasses.dataclass
+class Command:
+    """A command, and what happened while it ran."""
+
+    words: list[str]
+    commit: dict
+    recording: swarms.Recording
+    code: int = 1
+    text: str = ""
+    is_killed: bool = False
+    has_built: bool = False
+    has_locked_table: bool = False
+    people: frozenset[str] = frozenset()
+    """Who may log in afterwards."""
+    promoted: Release | None = None
+    is_behind: bool = False
+    """Whether the checkout is missing the promoted commit."""
+    listed: list[dict] = dataclasses.field(default_factory=list)
+    """The output of `releases --json` after a success, the newest first."""
+
+    @property
+    def before(self):
+        return self.recording.moments[0]
+
+    @property
+    def after(self):
+        return self.recording.moments[-1]
+
+    @property
+    def started(self):
+        return [task for task, _ in self.recording.starts]
+
+    @property
+    def deploys(self):
+        return "up" in self.words or "promote" in self.words
+
+    @property
+    def rolls_back(self):
+        return "rollback" in self.words and "--lift" not in self.words
+
+    @property
+    def has_changed_services(self):
+        moments = self.recording.moments
+        is_written = any(moment.specs != self.before.specs for moment in moments)
+        # A faulty service that a killed update has left behind keeps restarting.
+        return is_written or any(
+            task.role == "migrate" or task in self.after.tasks for task in self.started
+        )
+
+    def find_number(self):
+        """Return the release that the command names, if any."""
+        return next((int(word) for word in self.words if word.isdigit()), None)
+
+    def names(self, role):
+        """True if the command has a service under `--service`."""
+        return role in " ".join(self.words).partition("--service")[2]
+
+    def is_new(self, task):
+        """True if no service in the task's role had its code before the command."""
+        versions = [*self.before.specs.items(), *self.before.running.items()]
+        return not any(
+            application.get_role(name) == task.role and old.code == task.version.code
+            for name, old in versions
+        )
+
+
+@dataclasses.dataclass
+class Rollback:
+    """What rollbacks have undone in one source, by the field of a `Version`."""
+
+    rejected: dict[str, str]
+    restored: dict[str, str]
+    requests: list[dict]
+    """What the last successful deployment, and the failed ones after it, had asked for."""
+    is_certain: bool = True
+    """False once a fix may have ended the rollback, for example in a failed update."""
+
+    def must_hold(self, request):
+        """True if a deployment asks for exactly what was rejected."""
+        return self.is_certain and self.rejected.items() <= request.items()
+
+    def may_hold(self, request):
+        """False if a deployment has new code, or a new value for all restored values."""
+        parts = [key for key in self.restored if key != "code"]
+        if self.restored["code"] != self.rejected["code"]:
+            parts.append("code")
+        return any(
+            earlier["code"] == request["code"] and earlier[part] == request[part]
+            for earlier in self.requests
+            for part in parts
+        )
+
+
+class History:
+    """One stack before a command. `add` moves on to the time after it."""
+
+    def __init__(self, app, stack, tags, upstream=None):
+        self.app = app
+        self.stack = stack
+        self.upstream = upstream
+        """The history of the stack from which this one is promoted."""
+        self.releases = {}
+        self.current = None
+        """The release that `releases` last marked as running."""
+        self.good = None
+        """What ran after the last deployment or rollback that left a complete release."""
+        self.undo_targets = []
+        """What `rollback` without a number may restore."""
+        self.rollbacks = {}
+        self.promotion = None
+        self.has_unfinished_promotion = False
+        self.has_failed = False
+        self.was_job_held = False
+        """Whether a rollback has happened since the migration last ran."""
+        self.digests = set()
+        """The images that have run in this stack, or were promoted to it."""
+        self.contexts = {}
+        """By digest, the compose file with which this stack built an image."""
+        self.access = {}
+        """By version of a web server, the access rules that it relies on."""
+        self._tags = tags
+        self._before_newest = []
+        self._requests = collections.defaultdict(list)
+
+    def keeps_images(self, command):
+        """True if a deployment is to leave every service its image."""
+        if "promote" in command.words or "--build" in command.words:
+            return False
+        return "--keep-images" in command.words or self.has_unfinished_promotion
+
+    def find_promotion(self, command):
+        """Return the release whose images a deployment is to run, if any."""
+        if "--build" in command.words:
+            return None
+        return command.promoted or self.promotion
+
+    def get_request(self, command, source):
+        """Return the code and the values that a deployment asks for."""
+        role = "web" if source == "notes" else source
+        values = application.get_values(command.commit, self.stack, role)
+        return values | {"code": self._get_code(command, source)}
+
+    def _get_code(self, command, source):
+        earlier = self._requests[source]
+        if self.keeps_images(command) and earlier:
+            return earlier[-1]["code"]
+        code = self.app.get_code(command.commit, source)
+        promotion = self.find_promotion(command)
+        promoted = [promotion.get_version(source).code] if promotion else []
+        if self.app.is_built(source):
+            return promoted[0] if promoted else code
+
+        pinned = []
+        if "--pull" not in command.words:
+            rollback = self.rollbacks.get(source)
+            pinned += [rollback.rejected["code"]] if rollback else []
+            pinned += sorted(command.before.list_codes(source))
+        known = (one for one in promoted + pinned if one.startswith(f"{code}="))
+        return next(known, f"{code}={self._tags.get(code, 'first')}")
+
+    def list_allowed(self, command, service, part):
+        """Return the values that a deployment may give one field of a service's version."""
+        role = application.get_role(service)
+        source = application.SOURCES[role]
+        request = self.get_request(command, source)
+        values = application.get_values(command.commit, self.stack, role)
+        if part != "code" and part not in values:
+            return {""}
+        if part == "code" and self.keeps_images(command):
+            return self._list_kept(command.before, service)
+
+        allowed = {(request | values)[part]}
+        rollback = self.rollbacks.get(source)
+        if rollback and part in rollback.restored and rollback.may_hold(request):
+            allowed.add(rollback.restored[part])
+        if (role, part) == ("db", "code") and self.find_promotion(command):
+            allowed |= command.before.list_codes("db") - self._list_older_databases(
+                self.find_promotion(command)
+            )
+        return allowed
+
+    def _list_kept(self, before, service):
+        if before.is_settled(service):
+            return {before.running[service].code}
+        source = application.get_source(service)
+        versions = _select(before.specs, source)
+        versions += [self.good.get_version(source)] if self.good else []
+        return before.list_codes(source) | {version.code for version in versions}
+
+    def _list_older_databases(self, promotion):
+        """Return the databases that the other stack had run when it made a release."""
+        codes = set()
+        for release in self.upstream.releases.values():
+            version = release.get_version("db")
+            if version.digest in self.digests:
+                codes.add(version.code)
+            if release is promotion:
+                break
+        return codes
+
+    def get_needed_access(self, command, site, code):
+        """Return the access rules that a version must not be served without."""
+        needed = self.access.get(code, frozenset())
+        if not command.deploys:
+            return needed if code in command.before.list_codes(site) else frozenset()
+        declared = application.get_access(command.commit, site)
+        service = f"notes_{command.commit['web']}" if site == "notes" else "blog_blog"
+        if code not in self.list_allowed(command, service, "code"):
+            return needed
+        return needed & declared if code in _list_web(command.before) else declared
+
+    def add(self, command):
+        self._add_access(command)
+        if command.deploys:
+            self._add_deployment(command)
+        elif command.rolls_back:
+            self._add_rollback(command)
+        elif "--lift" in command.words:
+            self.rollbacks.clear()
+        self.digests.update(task.version.digest for task in command.started)
+        if command.rolls_back:
+            self.was_job_held = True
+        elif any(task.role == "migrate" for task in command.started):
+            self.was_job_held = False
+        if command.listed:
+            numbers = [row["number"] for row in command.listed if row["running"]]
+            self.current = self.releases.get(numbers[0]) if numbers else None
+
+    def _add_access(self, command):
+        for site, route in command.after.routes.items():
+            for code in command.after.list_codes(site) & _list_web(command.after):
+                needed = self.get_needed_access(command, site, code)
+                is_released = command.deploys and command.code == 0
+                self.access[code] = route.access if is_released else needed
+
+    def _add_deployment(self, command):
+        is_refused = command.code and not command.has_changed_services
+        if is_refused and "promote" in command.words and not command.is_killed:
+            return
+        for source in set(application.SOURCES.values()):
+            self._add_request(command, source)
+        if not self.find_promotion(command):
+            compose = self.app.make_compose(command.commit)
+            for version in command.after.specs.values():
+                self.contexts.setdefault(version.digest, compose)
+
+        if command.promoted or (self.promotion and "--build" in command.words):
+            self.has_unfinished_promotion = command.code != 0
+            if command.promoted or command.code == 0:
+                self.promotion = command.promoted
+        if command.promoted:
+            self.digests |= command.promoted.digests
+
+        if command.code == 0:
+            self._add_release(command)
+        elif self.good:
+            self.has_failed = True
+            earlier = self.undo_targets if is_refused else []
+            self.undo_targets = [self.good, *earlier]
+
+    def _add_request(self, command, source):
+        request = self.get_request(command, source)
+        earlier = self._requests[source]
+        if command.code == 0 and not self.keeps_images(command):
+            earlier.clear()
+        earlier.append(request)
+
+        rollback = self.rollbacks.get(source)
+        if rollback and not rollback.must_hold(request):
+            rollback.is_certain = False
+            is_released = command.code == 0 and not self.keeps_images(command)
+            if is_released and not rollback.may_hold(request):
+                del self.rollbacks[source]
+
+    def _add_release(self, command):
+        release = _make_release(command)
+        self.has_failed = len(command.after.list_codes("notes")) > 1
+        if self.has_failed:
+            # Only the blog can have been released.
+            blog = {"blog_blog": release.running["blog_blog"]}
+            release = dataclasses.replace(self.good, running=self.good.running | blog)
+        number = command.listed[0]["number"]
+        if number not in self.releases:
+            self.releases[number] = release
+            self.undo_targets = list(filter(None, [self.good, self.current]))
+            self._before_newest = list(self.undo_targets)
+        else:
+            self.undo_targets = self.undo_targets + self._before_newest
+        if self.has_failed:
+            self.undo_targets.append(release)
+        self.good = release
+
+    def _add_rollback(self, command):
+        for service, after in command.after.running.items():
+            before = command.before.specs.get(service, after)
+            if before != after:
+                self._reject(application.get_source(service), before, after)
+        if command.is_killed:
+            for rollback in self.rollbacks.values():
+                rollback.is_certain = False
+        if command.has_changed_services or command.code == 0:
+            self.good = _make_release(command)
+            number = command.find_number()
+            # Repeating a rollback goes no further, unless it has restored the newest release.
+            is_newest = number == max(self.releases)
+            self.undo_targets = [self.good, *(self._before_newest if is_newest else [])]
+
+    def _reject(self, source, before, after):
+        if self.has_unfinished_promotion and after in self.good.running.values():
+            # The workflow must be able to retry the promotion.
+            return
+        empty = Rollback({"code": before.code}, {}, [])
+        rollback = self.rollbacks.setdefault(source, empty)
+        rollback.requests += self._requests[source]
+        rollback.restored["code"] = after.code
+        for part in RESTORABLE:
+            if getattr(before, part) != getattr(after, part):
+                rollback.rejected.setdefault(part, getattr(before, part))
+                rollback.restored[part] = getattr(after, part)
+
+
+def _make_release(command):
+    after = command.after
+    responding = frozenset(filter(after.list_served, after.routes))
+    digests = frozenset(after.digests)
+    return Release(command.commit, after.running, responding, digests)
+
+
+def _select(versions, source):
+    return [
+        version
+        for service, version in versions.items()
+        if application.get_source(service) == source
+    ]
+
+
+def _list_web(moment):
+    """Return the versions that the web servers run."""
+    return {task.version.code for task in moment.tasks if task.role in ("web", "blog")}

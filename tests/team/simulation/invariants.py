@@ -1,0 +1,397 @@
+"""What must be true of a swarm during and after every command.
+
+Each function receives a command and the stack's history before it. Its docstring states an
+invariant, and it yields evidence against it. `team.py` checks that advice works.
+"""
+
+from tests.team.simulation import application
+from tests.team.simulation import history as histories
+
+
+def list_violations(command, history):
+    """Yield each violated invariant with its evidence."""
+    if command.deploys:
+        checks = _DEPLOYMENT
+        if not command.is_killed:
+            checks += _FAILURE if command.code else _SUCCESS
+    elif command.rolls_back:
+        checks = (_jobs_stay_idle, _protection_stays)
+        if not command.is_killed:
+            checks += _ROLLBACK
+    else:
+        checks = (_nothing_changes,)
+    for check in checks:
+        for evidence in check(command, history):
+            yield check.__doc__, evidence
+
+
+def _one_version(command, history):
+    """After a success, the services of one source run one version."""
+    codes = command.after.list_codes("notes")
+    is_exempt = command.deploys and history.keeps_images(command)
+    if command.code == 0 and len(codes) > 1 and not is_exempt:
+        yield f"notes runs {sorted(codes)}"
+
+
+def _mixture_is_no_release(command, _history):
+    """An update that keeps mixed versions reports them, and does not record a release."""
+    codes = command.after.list_codes("notes")
+    if len(codes) > 1:
+        if any(row["running"] for row in command.listed):
+            yield f"`releases` marks {sorted(codes)} as a release"
+        if "mixed versions" not in " ".join(command.text.split()):
+            yield f"the output does not report {sorted(codes)}"
+
+
+def _rejected_stays_away(command, history):
+    """A rolled-back version does not run again until a fix or a lift."""
+    for task in command.started:
+        rollback = history.rollbacks.get(task.source)
+        if rollback and rollback.must_hold(history.get_request(command, task.source)):
+            undone = rollback.rejected.items() - rollback.restored.items()
+            if undone & vars(task.version).items():
+                yield task
+            elif task.role == "migrate" and "code" in dict(undone):
+                yield f"the held job ran: {task}"
+
+
+def _rejected_is_not_promoted(command, history):
+    """A promotion does not bring a version that the other stack has rolled back."""
+    for task in command.started if command.promoted else ():
+        is_copied = history.app.is_built(task.source) and command.is_new(task)
+        if is_copied and _is_rejected(history.upstream, task.source, task.version.code):
+            yield task
+
+
+def _only_promoted_images(command, history):
+    """A promoted stack takes built images only from its promotions."""
+    promotion = history.find_promotion(command)
+    if command.has_built and (promotion or history.keeps_images(command)):
+        yield "the command built an image"
+    for task in command.started if promotion else ():
+        is_known = task.version.digest in history.digests | promotion.digests
+        if history.app.is_built(task.source) and not is_known:
+            yield task
+
+
+def _promotion_has_its_migration(command, _history):
+    """Promoted code does not run without the migration of its commit."""
+    is_needed = command.is_behind and command.promoted.commit["migrate"]
+    if is_needed and not command.commit["migrate"]:
+        yield from (task for task in command.started if _is_new_web(command, task))
+
+
+def _web_waits(command, _history):
+    """An update of the web server waits for the end of its migration."""
+    for task, moment in command.recording.starts if command.commit["migrate"] else ():
+        is_update = task.version != command.before.specs.get(task.service)
+        job = moment.migration
+        if task.role == "web" and is_update and job and job.state == "running":
+            yield f"{task} started during {job}"
+
+
+def _new_code_is_migrated(command, history):
+    """The web server starts new code only after that code's migration has succeeded."""
+    good = history.good.get_version("notes").code if history.good else ""
+    for task, moment in command.recording.starts if command.commit["migrate"] else ():
+        job = moment.migration
+        outcome = job and (job.version.code, job.state)
+        is_new = _is_new_web(command, task) and task.version.code != good
+        if is_new and outcome != (task.version.code, "complete"):
+            yield f"{task} started after {job}"
+
+
+def _code_is_protected(command, history):
+    """Added protection arrives before the new code, and is removed after the old code."""
+    for moment in command.recording.moments:
+        for site, route in moment.routes.items():
+            for code in moment.list_served(site):
+                needed = history.get_needed_access(command, site, code)
+                if missing := needed - route.access:
+                    outcome = "stays" if moment is command.after else "was"
+                    yield f"{code} {outcome} reachable without {', '.join(missing)}"
+
+
+def _route_follows_code(command, history):
+    """A deployment leaves each route at the port of the running code."""
+    for site, route in command.after.routes.items():
+        code = history.get_request(command, site)["code"]
+        codes = {code}
+        if history.keeps_images(command):
+            codes |= command.before.list_codes(site)
+        # A checkout can contradict the images that it keeps or promotes.
+        if set(map(application.get_port, codes)) != {command.commit[f"{site} port"]}:
+            continue
+        is_released = command.code == 0 and code in command.after.list_codes(site)
+        must_respond = is_released or command.before.list_served(site)
+        if must_respond and not command.after.list_served(site):
+            yield f"{route} does not reach {command.after.list_codes(site)}"
+
+
+def _only_requested_versions(command, history):
+    """A deployment starts only what was asked for, or what ran before."""
+    for task in command.started:
+        earlier = [command.before.specs, command.before.running]
+        earlier += [history.good.running] if history.good and command.code else []
+        if all(task.version != versions.get(task.service) for versions in earlier):
+            yield from _compare(command, history, task.service, task.version)
+
+
+def _request_runs(command, history):
+    """After a successful deployment, the swarm runs what was asked for."""
+    after = command.after
+    services = application.list_services(command.commit)
+    if after.specs.keys() != set(services):
+        yield f"expected {services}; got {list(after.specs)}"
+    for service in services:
+        if application.get_role(service) == "migrate":
+            continue
+        if after.is_settled(service):
+            yield from _compare(command, history, service, after.running[service])
+        else:
+            yield f"{service} has not converged"
+    if command.people != {"ada", command.commit[f"{history.stack} colleague"]}:
+        yield f"{sorted(command.people)} may log in"
+
+
+def _migration_has_run(command, history):
+    """After a successful release, the migration of its code has succeeded."""
+    is_exempt = "notes" in history.rollbacks or history.keeps_images(command)
+    if command.commit["migrate"] and not is_exempt:
+        job = command.after.migration
+        code = history.get_request(command, "notes")["code"]
+        if not job or (job.version.code, job.state) != (code, "complete"):
+            yield f"expected {code}; got {job}"
+
+
+def _access_is_declared(command, history):
+    """After a successful deployment, each site has the access rules of the commit."""
+    for site in application.SITES if history.app.has_sites else ():
+        route = command.after.routes.get(site)
+        if not route or route.access != application.get_access(command.commit, site):
+            yield f"{site} has {route}"
+
+
+def _change_is_release(command, history):
+    """A successful change of a service is a new release."""
+    is_changed = not history.good or history.good.running != command.after.running
+    is_complete = len(command.after.list_codes("notes")) == 1
+    if is_changed and is_complete and command.listed[0]["number"] in history.releases:
+        yield command.listed[0]
+
+
+def _unchanged_keeps_running(command, history):
+    """An unchanged service does not restart, and an unchanged migration does not run again."""
+    job = command.before.migration
+    for task in command.started:
+        old = command.before.specs.get(task.service)
+        if task.role == "migrate":
+            is_done = job and job.state == "complete" and job.service == task.service
+            is_settled = is_done and job.version == old and not history.was_job_held
+        else:
+            is_settled = command.before.is_settled(task.service)
+        moments = command.recording.moments
+        is_same = all(moment.specs.get(task.service) == old for moment in moments)
+        if is_settled and is_same and not _has_new_build(command, history, task, old):
+            yield task
+
+
+def _good_commit_deploys(command, history):
+    """A good commit deploys from every machine, and a refusal changes no service."""
+    requested = [
+        history.list_allowed(command, service, part)
+        for service in application.list_services(command.commit)
+        for part in ("code", "variable")
+    ]
+    job = command.after.migration
+    is_blocked = command.has_locked_table and job and job.state == "failed"
+    if application.is_faulty(str(requested)) or is_blocked:
+        return
+    if not _may_refuse(command, history):
+        yield "the command failed"
+    elif command.has_changed_services:
+        yield "the refusal came after a change"
+
+
+def _previous_version_serves(command, _history):
+    """After a failed update, each service that ran before still runs."""
+    for service in filter(command.before.is_settled, command.before.running):
+        if not command.after.is_settled(service):
+            yield service
+
+
+def _jobs_stay_idle(command, _history):
+    """A rollback does not run a job or change a database, unless it names them."""
+    for task in command.started:
+        is_exempt = task.role == "migrate" or (
+            task.role == "db" and command.is_new(task)
+        )
+        if is_exempt and not command.names(task.role):
+            yield task
+
+
+def _protection_stays(command, _history):
+    """A rollback never removes protection."""
+    for moment in command.recording.moments:
+        for site, route in command.before.routes.items():
+            if route.access - moment.routes[site].access:
+                yield f"{route} became {moment.routes[site]}"
+
+
+def _release_is_restored(command, history):
+    """A rollback restores the chosen release, and keeps the secrets."""
+    targets = _list_targets(command, history)
+    for name in application.SITES if targets else ():
+        differences = [_list_unrestored(command, target, name) for target in targets]
+        if all(differences):
+            yield differences[0]
+    for service, version in command.after.specs.items():
+        if version.secret != command.before.specs[service].secret:
+            yield f"{service} has another secret"
+
+
+def _rollback_reports_truly(command, history):
+    """A complete rollback exits with 0, and `releases` marks the release that runs."""
+    services = command.after.specs.keys()
+    is_possible = all(
+        services >= set(application.list_services(target.commit))
+        for target in _list_targets(command, history)
+    )
+    is_changed = command.before.running != command.after.running
+    if command.code and is_changed and is_possible and not command.has_locked_table:
+        yield "the command failed"
+    for row in command.listed:
+        for name in application.SITES if row["running"] else ():
+            yield from _list_unrestored(command, history.releases[row["number"]], name)
+
+
+def _rollback_restores_port(command, history):
+    """After a rollback, the route leads to the port of the restored code."""
+    targets = _list_targets(command, history)
+    for site, route in command.after.routes.items():
+        is_restored = command.before.list_codes(site) != command.after.list_codes(site)
+        responded = all(site in target.responding for target in targets)
+        must_respond = is_restored or command.before.list_served(site)
+        if responded and must_respond and not command.after.list_served(site):
+            codes = command.after.list_codes(site)
+            yield f"{route} does not reach {codes}; the exit code is {command.code}"
+
+
+def _nothing_changes(command, _history):
+    """A command that deploys nothing changes nothing."""
+    if command.has_changed_services or command.before.routes != command.after.routes:
+        yield command.after
+
+
+def _compare(command, history, service, version):
+    for part in (*histories.RESTORABLE, "secret"):
+        allowed = history.list_allowed(command, service, part)
+        if getattr(version, part) not in allowed:
+            yield f"{service}: expected the {part} {sorted(allowed)}; got {version}"
+
+
+def _is_new_web(command, task):
+    return task.role == "web" and command.is_new(task)
+
+
+def _is_rejected(history, source, code):
+    rollback = history.rollbacks.get(source)
+    if not rollback or not rollback.is_certain:
+        return False
+    return code == rollback.rejected["code"] != rollback.restored["code"]
+
+
+def _has_new_build(command, history, task, old):
+    """True if a task has a reason to run another image of the same code."""
+    if task.version.digest == old.digest:
+        return False
+    if command.rolls_back or history.find_promotion(command):
+        return True
+    context = history.contexts.get(old.digest)
+    if context is None:
+        return True
+    has_compose = task.source == "notes" and not history.app.ignores_compose
+    return has_compose and context != history.app.make_compose(command.commit)
+
+
+def _may_refuse(command, history):
+    """True if the manual names a reason to refuse a deployment."""
+    app = history.app
+    if any(f"{history.stack} {name}" not in command.commit for name in app.env_files):
+        return True
+    if "promote" in command.words and _may_refuse_promotion(command, history):
+        return True
+
+    # A new service needs a build.
+    services = set(application.list_services(command.commit))
+    if history.keeps_images(command):
+        return bool(services - command.before.specs.keys())
+    promotion = history.find_promotion(command)
+    return promotion and services - set(application.list_services(promotion.commit))
+
+
+def _may_refuse_promotion(command, history):
+    release = command.promoted
+    if release is None:
+        return True
+    for source, rollback in history.upstream.rollbacks.items():
+        if release.get_version(source).code != rollback.restored["code"]:
+            return True
+    return command.is_behind and any(
+        make(release.commit) != make(command.commit)
+        for make in (history.app.make_compose, history.app.make_blog)
+    )
+
+
+def _list_targets(command, history):
+    number = command.find_number()
+    return [history.releases[number]] if number else history.undo_targets
+
+
+def _list_unrestored(command, release, name):
+    """List how the services of one application differ from a release after a rollback."""
+    differences = []
+    for service, wanted in release.running.items():
+        is_exempt = service == "notes_db" and not command.names("db")
+        if (
+            service.startswith(name)
+            and service in command.after.specs
+            and not is_exempt
+        ):
+            actual = command.after.specs[service]
+            parts = histories.RESTORABLE
+            if any(getattr(actual, part) != getattr(wanted, part) for part in parts):
+                differences.append(f"{service}: expected {wanted}; got {actual}")
+            elif not command.after.is_settled(service):
+                differences.append(f"{service} has not converged")
+    return differences
+
+
+_DEPLOYMENT = (
+    _rejected_stays_away,
+    _rejected_is_not_promoted,
+    _only_promoted_images,
+    _promotion_has_its_migration,
+    _web_waits,
+    _new_code_is_migrated,
+    _code_is_protected,
+    _only_requested_versions,
+    _unchanged_keeps_running,
+)
+_SUCCESS = (
+    _one_version,
+    _mixture_is_no_release,
+    _request_runs,
+    _migration_has_run,
+    _access_is_declared,
+    _route_follows_code,
+    _change_is_release,
+)
+_FAILURE = (_good_commit_deploys, _previous_version_serves, _route_follows_code)
+_ROLLBACK = (
+    _one_version,
+    _release_is_restored,
+    _rollback_restores_port,
+    _rollback_reports_truly,
+    _unchanged_keeps_running,
+)

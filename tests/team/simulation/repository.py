@@ -1,0 +1,71 @@
+"""The branch main, two people's laptops, and CI with a fresh runner for each job."""
+
+import dataclasses
+import functools
+import itertools
+
+from azure_swarm.providers.swarm.types import keys
+from tests.team.simulation import application
+
+
+class Repository:
+    """The project after `init`, and its checkouts."""
+
+    def __init__(self, lab, app):
+        self.main = []
+        """The commits, the oldest first. Each has its position as `number`."""
+        self._app = app
+        self._commits = {}
+        self._jobs = itertools.count(1)
+
+        commit = app.make_first_commit()
+        files = app.make_files(commit) | app.make_env_files("none")
+        del files["blog/compose.yaml"]
+        files[".gitignore"] = "*.env\n"
+        compose = dataclasses.replace(app, has_sites=False).make_compose(commit)
+        ada = lab.start(files=files, stacks=application.STACKS, **compose)
+        self.push(ada, commit)
+        self.laptops = {"ada": ada, "bob": self._clone("bob")}
+        self.laptops["bob"].variables["PULUMI_OPTION_SKIP_PREVIEW"] = "true"
+
+    @property
+    def head(self):
+        return self.main[-1]
+
+    def get_commit(self, checkout):
+        return self._commits[checkout.name]
+
+    def pull(self, actor):
+        """Return a checkout of the newest commit: a person's laptop, or a new runner."""
+        if actor not in self.laptops:
+            return self._clone(f"runner-{next(self._jobs)}")
+        laptop = self.laptops[actor]
+        if self._commits[actor] is not self.head:
+            laptop.git("fetch", str(self._origin.folder), "main")
+            laptop.git("reset", "--hard", "FETCH_HEAD")
+            self._commits[actor] = self.head
+        return laptop
+
+    def push(self, laptop, commit):
+        """Write a commit's files, and make it the head of main."""
+        laptop.compose(**self._app.make_compose(commit))
+        for name, text in self._app.make_files(commit).items():
+            laptop.write(name, text)
+        for stack in application.STACKS:
+            people = ["ada", commit[f"{stack} colleague"]]
+            operators = {name: _create_key(name) for name in people}
+            settings = self._app.make_settings(commit, stack)
+            laptop.set(stack, operators=operators, **settings)
+        laptop.commit()
+        self._origin = laptop
+        self.main.append(commit | {"number": len(self.main)})
+        self._commits[laptop.name] = self.head
+
+    def _clone(self, name):
+        self._commits[name] = self.head
+        return self._origin.clone(name)
+
+
+@functools.cache
+def _create_key(name):
+    return keys.create_authority(name)["operatorPublicKey"]
