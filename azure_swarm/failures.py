@@ -5,7 +5,7 @@ import sys
 import threading
 import warnings
 from collections.abc import Sequence
-from types import TracebackType
+from types import CoroutineType, TracebackType
 from typing import NoReturn
 
 import pulumi
@@ -60,7 +60,9 @@ def _forget_declared() -> None:
     """Forget what the program has declared: Pulumi deploys it only at the end."""
     settings = pulumi.runtime.settings.SETTINGS
     for task in asyncio.all_tasks() - {asyncio.current_task()}:
-        task.cancel()
+        # Pulumi itself stops the compiled gRPC server of a program's transforms.
+        if isinstance(task.get_coro(), CoroutineType):
+            task.cancel()
     # Pulumi would wait for these, and a function call may already have started some.
     settings.rpc_manager.rpcs.clear()
     settings.outputs.clear()

@@ -13,6 +13,8 @@ from azure_swarm.providers.swarm import sdk
 failures.prevent_deletes()
 config = pulumi.Config()
 name = config.require("name")
+if config.get_bool("refuses"):
+    pulumi.runtime.register_resource_transform(lambda _args: None)
 sdk.RandomToken(
     name, {"length": 8}, pulumi.ResourceOptions(protect=config.get_bool("protect"))
 )

@@ -51,6 +51,7 @@ def test_a_refusal_comes_before_anything_changes(tmp_path, command):
     refused = project.run(*command)
 
     assert "error: The last component refuses its inputs." in refused.stdout
+    assert "Traceback" not in refused.stdout
     assert "RandomToken" not in refused.stdout
     assert {"old", "new"} & set(project.outputs()) == {"old"}
     assert json.loads(project.run("stack", "output", "--json").stdout) == {
