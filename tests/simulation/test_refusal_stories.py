@@ -41,3 +41,16 @@ def test_a_paused_service_does_not_follow_the_disk_away_from_its_bind_mount():
     assert story.stage.recover("worker-0") == 1
     assert "has folder '/srv/files'" in story.fail(storage_host="worker-0")
     story.up(storage_host="manager-0")
+
+
+def test_a_volume_is_not_mounted_again_while_the_host_with_its_files_is_replaced():
+    db = Service("db", ("logs:/logs",), 2, "node.role == worker")
+    story = Story(db, workers=2, previews=True)
+    story.up(db={"mounts": ()}, allowed=("shop_logs",))
+    story.resize("worker-0")
+
+    refusal = story.fail(db={"mounts": db.mounts}, allowed=())
+
+    assert "volume 'shop_logs' on node 'worker-0" in refusal
+    assert story.stage.outcomes["refused up without a change"] == 1
+    story.up(sizes=())

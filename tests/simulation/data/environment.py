@@ -168,6 +168,7 @@ class Environment(environment.Environment):
         was_interrupted = takeover.was_interrupted(self.pulumi.read())
         before = refusals.observe(self.world, self.pulumi)
         filled = refusals.list_filled(self.world)
+        unobservable = refusals.list_unobservable(self.world)
         code = self._run_guarded(name, command)
         errors = [error.message for error in self.pulumi.errors]
         if not errors or any(map(_MISHAP.search, errors)):
@@ -187,6 +188,8 @@ class Environment(environment.Environment):
             self.outcomes["late refusals without a preview"] += 1
         elif any(description in said for _, description in new_files):
             self.outcomes["late refusals of new files"] += 1
+        elif name == "up" and refusals.is_about(errors, unobservable):
+            self.outcomes["late refusals of an unreadable disk's unused files"] += 1
         else:
             self.problems.append(f"a refused `{name}` has changed {', '.join(changes)}")
         return code

@@ -1,15 +1,23 @@
 """The invariant that a refused command changes nothing: swarm, VMs, data disk or state.
 
-Two kinds of `up` can be refused only after they have begun, as the manual says: an `up`
-without a preview, and an `up` during which a task puts new data on a host.
+Three kinds of `up` can be refused only after they have begun, as the manual says: an `up`
+without a preview, an `up` during which a task puts new data on a host, and an `up` that finds
+the files of an unused volume when it mounts the data disk.
 """
 
 import json
+import re
 from typing import Any
 
+from azure_swarm.engine_api import homes
 from azure_swarm.releases import storage
 from tests.simulation import model
 from tests.simulation.data import rows, world
+
+_FILES_ON_DISK = re.compile(
+    r"[Vv]olume '([^']+)' (?:behind|already contains .* Its folder|has separate files .* and)"
+    " on the data disk"
+)
 
 
 def observe(machines: world.World, pulumi: model.Model) -> dict[str, str]:
@@ -54,3 +62,18 @@ def list_filled(machines: world.World) -> dict[tuple[str, str], str]:
                 if mount.is_anonymous and mount.folder.rows:
                     filled[host, mount.source] = rows.get_name(container, mount)
     return filled
+
+
+def list_unobservable(machines: world.World) -> set[str]:
+    """List the data disk's volumes that neither a host nor a service's spec can reveal."""
+    host = machines.all.get(machines.volumes.mounted_on)
+    if host and host.up:
+        return set()
+    specs = [spec for swarm in machines.swarms for spec in swarm.objects.list_specs()]
+    mounted = [homes.list_data(spec, homes.Kind.DISK) for spec in specs]
+    return set(machines.volumes.disk).difference(*mounted)
+
+
+def is_about(errors: list[str], volumes: set[str]) -> bool:
+    """True if each error refuses a change because of these volumes' files on the data disk."""
+    return all(volumes.intersection(_FILES_ON_DISK.findall(error)) for error in errors)

@@ -39,6 +39,8 @@ class Facts:
     """The hosts that this run deletes."""
     places: Mapping[str, set[tuple[str, str]]] = dataclasses.field(default_factory=dict)
     """The (location, volume) pairs that each host reported through `HostDisk.list_places`."""
+    planned: Mapping[str, ApiObject] = dataclasses.field(default_factory=dict)
+    """The mounts that this run gives each service, as a partial spec."""
 
     def list_seen(self, place: str, volume: str) -> list[str]:
         """List the hosts that reported a volume in a given location, such as "host" or "disk"."""
@@ -106,9 +108,10 @@ class Facts:
         """List a service's volumes and bind mounts that are not on the data disk.
 
         Includes the mounts of tasks that still run an earlier spec, because an update that
-        has not reached them may be rolled back.
+        has not reached them may be rolled back. Also includes the mounts that this run adds.
         """
         found = homes.list_off_disk(service["Spec"])
+        found += homes.list_off_disk(self.planned.get(Service(service).name, {}))
         for task in rollout_status.list_in(
             self._tasks_by_service[service["ID"]], "running"
         ):
@@ -183,7 +186,8 @@ async def read_swarm(client: SwarmClient) -> Facts:
     # A lost machine and its replacement have the same name.
     ready = {read_hostname(node) for node in nodes if constraints.is_ready(node)}
     silent = frozenset(map(read_hostname, nodes)) - ready
-    return Facts(services, tasks, nodes, silent, client.leaving)
+    planned = client.planned_mounts
+    return Facts(services, tasks, nodes, silent, client.leaving, planned=planned)
 
 
 async def ask_hosts(
