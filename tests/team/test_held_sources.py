@@ -30,6 +30,8 @@ def test_a_held_migration_does_not_run_until_the_fix(request, engine):
     assert "'notes_migrate' is rolled back, and does not run" in result.text
     assert (team.migrations, team.serving()) == ([], {"v1"})
     assert notes.list_numbers(team.ada) == [2, "1 runs"]
+    # Older versions reject any other field in the swarm's copy of these rows.
+    assert "files" not in team.ada.must("releases --json").json[0]
     assert team.ada.must("status --json").json["healthy"]
     team.release("v3")
     assert (team.migrations, team.serving()) == (["v3"], {"v3"})

@@ -323,7 +323,7 @@ def test_only_a_promotion_reads_a_stack_with_another_passphrase(ada):
     assert "StackReference" not in state
     assert unpromoted.code
     assert (
-        "notes_api, because the promoted release 2 of stack test does not run it"
+        "'notes_api' has no image in the promoted release 2 of stack test"
         in unpromoted.text
     )
 
