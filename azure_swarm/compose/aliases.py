@@ -32,7 +32,7 @@ def list_missing(project: model.Project) -> dict[str, list[str]]:
     A name is needed if a link declares it, or another service mentions the container name.
     The project may be given before or after `attach_local_files`.
     """
-    known = _list_resolved(project)
+    known = list_resolved(project)
     wanted = [link for name in project.services for link in list_links(project, name)]
     wanted += _list_used_container_names(project, known)
 
@@ -96,7 +96,13 @@ def list_links(project: model.Project, name: str) -> list[tuple[str, str]]:
     return [(service, alias) for service, _, alias in parts if alias]
 
 
-def _list_resolved(project: model.Project) -> set[str]:
+def list_hosts(project: model.Project, service: dict[str, Any]) -> set[str]:
+    """List the words in a service's settings and files that may be host names, in lowercase."""
+    text = "\n".join([_join_settings(project, service), *_read_files(project, service)])
+    return {word.strip(".-") for word in _HOST.findall(f" {text.lower()}")}
+
+
+def list_resolved(project: model.Project) -> set[str]:
     """List the names that a swarm resolves, in lowercase."""
     names = []
     for name, service in project.services.items():
@@ -121,11 +127,9 @@ def _list_used_container_names(
         return
     for name, service in project.services.items():
         settings = _join_settings(project, service)
-        text = "\n".join([settings, *_read_files(project, service)])
         # A broker such as Kafka tells its clients its own name and port.
         advertised = _HOST_WITH_PORT.findall(settings.lower())
-        hosts = {word.strip(".-") for word in _HOST.findall(f" {text.lower()}")}
-        for host in hosts & owners.keys():
+        for host in list_hosts(project, service) & owners.keys():
             owner, container = owners[host]
             if owner != name or host in advertised:
                 yield owner, container

@@ -1,7 +1,5 @@
 """Finds services of a preview environment that cannot run, or that call the main stack."""
 
-import base64
-import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from azure_swarm import compose
@@ -9,9 +7,9 @@ from azure_swarm.boot import host_names
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import placement
-from azure_swarm.compose import secret_texts
+from azure_swarm.compose import aliases
 from azure_swarm.compose.model import Notice
-from azure_swarm.engine_api import ApiObject, NodeFacts, Service
+from azure_swarm.engine_api import ApiObject, NodeFacts
 
 
 def refuse_unplaceable(
@@ -40,37 +38,21 @@ def refuse_unplaceable(
 
 def list_stack_calls(
     project: compose.Project,
-    model: compose.StackSpec,
     short_names: Mapping[str, str],
 ) -> Iterator[Notice]:
     """List warnings about preview services that mention a main stack service, such as shop_web.
 
     Routed services share the proxies' network, where that name resolves to the main stack.
+    The full names of other services do not resolve.
     """
-    for key, spec in model.services.items():
+    for key, service in project.services.items():
         path = ("services", key)
-        for name in sorted(short_names.keys() & _list_words(Service(spec), model)):
+        # Traefik's labels name networks and routers, which may be spelled like services.
+        hosts = aliases.list_hosts(project, service | {"labels": {}, "deploy": {}})
+        for name in sorted(short_names.keys() & hosts):
             reason = (
                 f"mentions '{name}', which is the main stack's service. To call the preview "
                 f"environment's copy, use '{short_names[name]}' on a network that both "
                 "services join"
             )
             yield Notice.at(*project.locate(path), path, reason)
-
-
-def _list_words(service: Service, model: compose.StackSpec) -> list[str]:
-    """List the words in a service's environment variables, command and configs."""
-    container = service.container
-    texts = [
-        *service.environment,
-        *container.get("Command", ()),
-        *container.get("Args", ()),
-    ]
-    mounted = [config["ConfigName"] for config in service.configs]
-    for config in model.configs.values():
-        if config["Name"] in mounted:
-            texts.append(base64.b64decode(config["Data"]).decode(errors="replace"))
-    text = secret_texts.replace_placeholders(
-        " ".join(texts), lambda name: str(model.outputs.get(name))
-    )
-    return re.findall(r"[\w-]+", text)

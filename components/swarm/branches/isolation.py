@@ -1,8 +1,9 @@
 """Reads the compose files for a preview environment and isolates it from the main stack."""
 
 import dataclasses
+import re
 import urllib.parse
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import compose, defaults, sites
@@ -18,13 +19,14 @@ from azure_swarm.components.swarm import (
 )
 from azure_swarm.components.swarm.branches import checks
 from azure_swarm.components.swarm.sites import built_in
-from azure_swarm.compose import env_sources, errors
+from azure_swarm.compose import aliases, env_sources, errors
 from azure_swarm.compose.model import LocalPath
 from azure_swarm.engine_api import ApiObject, Service, automation, disk, names
 from azure_swarm.sites import branches
 
 URLS_LABEL = "azure-swarm.urls"
 """The label that lists the URLs of a preview environment's service, separated by spaces."""
+_RULE = re.compile(r"traefik\.http\.routers\..+\.rule", re.IGNORECASE)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -93,17 +95,28 @@ def read(
     projects: list[compose.Project] = []
     rules = defaults.Defaults(defaults_version)
     originals = {}
-    for application, path in paths.items():
+
+    def load(application: str, values: Mapping[str, str]) -> compose.Project:
+        path = paths[application]
         # Load under the original application name, which the `secrets` setting refers to.
         project = compose_stack.load_project(
             application,
             [path] if isinstance(path, str) else path,
-            environment,
+            values,
             allow_outside=allow_outside,
             secrets=secrets,
             stored=stored,
         )
         env_values.apply_variables(project, rules)
+        return project
+
+    for application in paths:
+        project = load(application, environment)
+        if any(f"{name}." in labels[key] for labels, key in _list_rules(project)):
+            # Every rule gets the prefix below, so read it as the main stack does.
+            _copy_rules(
+                load(application, secret_values.make_environment(variables)), project
+            )
         project.stack = f"{name}--{application}" if projects else name
         originals[project.stack] = application
         projects.append(project)
@@ -131,10 +144,7 @@ def read(
 
     for section in ("networks", "configs", "secrets"):
         _separate_objects(projects, originals, section)
-    short_names = {}
-    for service in found.services:
-        application, _, key = service.partition("_")
-        short_names[f"{originals.get(application)}_{key}"] = key
+    short_names = _map_stack_names(projects, originals, found)
 
     def list_deployed(service: str) -> list[ApiObject]:
         application, _, key = service.partition("_")
@@ -150,7 +160,7 @@ def read(
         model = files[project.stack].model
         for spec in model.services.values():
             _separate_volumes(spec, name, originals)
-        model.warnings.extend(checks.list_stack_calls(project, model, short_names))
+        model.warnings.extend(checks.list_stack_calls(project, short_names))
         _label(model, name, own_sites)
     models = {key: file.model for key, file in files.items()}
     applications.join_proxies(models, found)
@@ -164,6 +174,37 @@ def read(
     for project in projects:
         project.stack = originals[project.stack]
     return Branch(name, files, originals, own_sites, routes, found.version, projects)
+
+
+def _list_rules(project: compose.Project) -> Iterator[tuple[dict[str, str], str]]:
+    """List each router's rule as a service's labels and the rule's key in them."""
+    for service in project.services.values():
+        for section in (service, service.get("deploy", {})):
+            labels = section.get("labels", {})
+            yield from ((labels, key) for key in labels if _RULE.fullmatch(key))
+
+
+def _copy_rules(source: compose.Project, target: compose.Project) -> None:
+    """Copy the routers' rules between two readings of the same files."""
+    rules = [labels[key] for labels, key in _list_rules(source)]
+    for (labels, key), rule in zip(_list_rules(target), rules, strict=True):
+        labels[key] = rule
+
+
+def _map_stack_names(
+    projects: Sequence[compose.Project],
+    originals: Mapping[str, str],
+    found: sites.Routes,
+) -> dict[str, str]:
+    """Map the main stack's service names that do not reach a preview's copy to short names."""
+    short_names = {}
+    for project in projects:
+        resolved = aliases.list_resolved(project)
+        for key in project.services:
+            full_name = f"{originals[project.stack]}_{key}".lower()
+            if f"{project.stack}_{key}" in found.services or full_name not in resolved:
+                short_names[full_name] = key
+    return short_names
 
 
 def _move(site: sites.Site, hosts: Mapping[str, str]) -> sites.Site:

@@ -177,6 +177,23 @@ def test_a_variable_tells_an_application_its_address(read):
     assert get_service(branch).environment == ["URL=https://pr-12.shop.acme.com"]
 
 
+@pytest.mark.parametrize(
+    ("host", "expected"),
+    [
+        ("${BRANCH_PREFIX:-}shop.acme.com", "pr-12.shop.acme.com"),
+        # This name belongs to the stack, although it looks like the branch's name.
+        ("pr-12.acme.com", "pr-12.pr-12.acme.com"),
+    ],
+)
+def test_the_host_name_of_the_stack_gets_the_prefix_once(read, host, expected):
+    labels = {"traefik.http.routers.shop.rule": f"Host(`{host}`)"}
+
+    branch = read(make_file(labels=labels))
+
+    assert [site.url for site in branch.sites] == [f"https://{expected}"]
+    assert branch.routes["names"] == [expected]
+
+
 def test_a_secret_variable_reaches_the_routes_and_no_label(read):
     labels = {
         "traefik.http.routers.shop.middlewares": "staff",
@@ -233,6 +250,32 @@ def test_the_full_name_of_a_routed_service_is_reported(read, keys):
 
     assert "worker mentions 'shop_web'" in describe_warnings(branch)
     assert "s3cret" not in describe_warnings(branch)
+
+
+@pytest.mark.parametrize(
+    ("keys", "is_reported"),
+    [
+        ({"command": ["serve", "--db=shop_db"]}, True),
+        ({"environment": {"DATABASE_URL": "postgres://ada@shop_db/shop"}}, True),
+        ({"environment": {"DATABASE_URL": "postgres://ada@db/shop_db"}}, False),
+        ({"environment": {"POSTGRES_DB": "shop_db"}}, False),
+        ({"labels": {"traefik.docker.network": "shop_db"}}, False),
+    ],
+)
+def test_the_full_name_of_an_unrouted_service_is_reported_as_a_host(
+    read, keys, is_reported
+):
+    branch = read(make_file(keys, others={"db": {"image": "db"}}))
+
+    assert ("web mentions 'shop_db'" in describe_warnings(branch)) == is_reported
+
+
+def test_a_full_name_that_is_also_an_alias_is_not_reported(read):
+    db = {"image": "db", "networks": {"default": {"aliases": ["shop_db"]}}}
+
+    branch = read(make_file({"environment": {"DB_HOST": "shop_db"}}, others={"db": db}))
+
+    assert "mentions" not in describe_warnings(branch)
 
 
 def test_a_short_name_reaches_the_preview_environments_own_service(read):
