@@ -181,6 +181,11 @@ class Service(kit.ResourceType):
         # A deferred sysctl is a change only if other changes restart the tasks anyway.
         deferred = comparison.defer_keepalive(new, old)
         in_spec = comparison.compare(old, deferred, "spec")
+        spellings = [views.Service(spec).image for spec in (old, new)]
+        running = state.get("image", "")
+        if _IMAGE in in_spec and all(images.is_same(one, running) for one in spellings):
+            # Adding or removing the running digest restarts no task. `find_drift` follows tags.
+            in_spec["image"] = in_spec.pop(_IMAGE)
         if any(path.startswith("spec.TaskTemplate") for path in in_spec):
             in_spec = comparison.compare(old, new, "spec")
         changed |= in_spec
