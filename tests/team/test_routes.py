@@ -131,7 +131,7 @@ def test_a_held_service_gets_a_new_host_name_and_its_fix_gets_the_new_port(lab):
     ada.must("up notes --yes")
 
     assert proxy.request(lab, "https://new.acme.com/a") == ("notes_web:81", _LOGIN)
-    assert "DRIFT" not in ada.run("status").text
+    assert "DRIFT   none" in ada.run("status").text
     ada.must("drift")
 
 

@@ -46,6 +46,7 @@ class RouteChange:
         """Return the proxies' model, with the routes that suit the routed services' outcome."""
         if not self._is_deployed:
             return self._model
+        routes: pulumi.Output[str]
         routes = self._declared.apply(lambda text: self._finish(text, services))
         data = base64.b64encode(secret_texts.make_placeholder("SITES").encode())
         config = {**self._model.configs["sites"], "Data": data.decode()}
