@@ -1,6 +1,7 @@
 """Tells one-off jobs from long-running services. A scheduled job counts as a job too."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 from azure_swarm.engine_api import ApiObject, Service, Task, rollout_status
 
@@ -45,3 +46,12 @@ def get_last_success(tasks: Sequence[ApiObject]) -> Service:
     complete = map(Task, rollout_status.list_in(tasks, "complete"))
     newest = max(complete, key=lambda task: task.run, default=None)
     return Service(newest.spec if newest else None)
+
+
+def scale(mode: Mapping[str, Any], replicas: int) -> Mapping[str, Any]:
+    """Return a service's `Mode` with a number of replicas. A global mode stays unchanged."""
+    if "ReplicatedJob" in mode:
+        return {
+            "ReplicatedJob": {"MaxConcurrent": replicas, "TotalCompletions": replicas}
+        }
+    return {"Replicated": {"Replicas": replicas}} if "Replicated" in mode else mode

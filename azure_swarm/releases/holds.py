@@ -7,6 +7,7 @@ import collections
 import dataclasses
 from collections.abc import Collection, Mapping, Sequence
 
+from azure_swarm.engine_api import Service, automation, databases, one_off_jobs
 from azure_swarm.releases import record, versions
 
 Holds = dict[str, record.Hold]
@@ -21,9 +22,8 @@ class Candidate:
     """Its source is empty if this update does not choose the image."""
     group: str
     """Equal for services with the same build inputs or image tag."""
-    is_built: bool = True
-    is_job: bool = False
-    is_database: bool = False
+    spec: Service
+    is_built: bool
 
 
 def decide(
@@ -44,11 +44,30 @@ def decide(
     ]
     held = {name: hold for holds in decided for name, hold in holds.items()}
     has_fix = bool(declared.intersection(stored.holds) - held.keys())
-    if not keeps_images and (has_fix or _has_only_jobs(held)):
-        # The fixed code may need the jobs that have a source of their own.
-        for holds in filter(_has_only_jobs, decided):
+    has_only_jobs = all(hold.is_suspended for hold in held.values())
+    if not keeps_images and (has_fix or has_only_jobs):
+        for holds in filter(is_incidental, decided):
             held = {name: held[name] for name in held if name not in holds}
     return held
+
+
+def is_incidental(group: Mapping[str, record.Hold]) -> bool:
+    """True if a source's holds end with the first fix in its application.
+
+    That is so for jobs, which the fixed code may need, and for a mere rebuild of the same code.
+    """
+    return all(hold.is_suspended or _is_rebuild(hold) for hold in group.values())
+
+
+def has_succeeded(stored: record.Record, name: str, hold: record.Hold) -> bool:
+    """True if the version that a hold rejects was deployed successfully before."""
+    history = [stored.unreleased, *(release.services for release in stored.releases)]
+    return any(
+        version.code == rejected.code and not version.list_restorable(rejected)
+        for services in history
+        if (version := services.get(name))
+        for rejected in hold.rejected[:1]
+    )
 
 
 def list_lifted(stored: record.Record, names: Collection[str]) -> list[str]:
@@ -95,7 +114,7 @@ def _decide_group(
     for member in group:
         others = [*shared, *_list_matching(stored, member, declared)]
         is_due = others and member.name not in held
-        if is_due and (hold := _extend(stored, others, member)):
+        if is_due and (hold := _extend(stored, others, member, declared)):
             held[member.name] = hold
     return held
 
@@ -120,7 +139,10 @@ def _list_matching(
 
 
 def _extend(
-    stored: record.Record, others: Sequence[record.Hold], member: Candidate
+    stored: record.Record,
+    others: Sequence[record.Hold],
+    member: Candidate,
+    declared: Collection[str],
 ) -> record.Hold | None:
     """Return a hold for a service whose source is held elsewhere; None if it is unaffected.
 
@@ -130,7 +152,7 @@ def _extend(
     wanted = member.version
     model = min(others, key=lambda hold: len(wanted.list_changes(hold.rejected[0])))
     target = (stored.find(model.release) or stored).services.get(member.name)
-    if member.is_database and member.name in stored.services:
+    if databases.is_database(member.spec.source) and member.name in stored.services:
         return None
     if target is None:
         parts = model.list_parts(wanted)
@@ -154,7 +176,32 @@ def _extend(
     ]
     if earlier := stored.holds.get(member.name):
         rejected += [one for one in earlier.rejected if one not in rejected]
-    return record.Hold(model.release, target, rejected, is_suspended=member.is_job)
+    is_suspended = _must_not_run(stored, model, member, declared)
+    return record.Hold(model.release, target, rejected, is_suspended)
+
+
+def _must_not_run(
+    stored: record.Record,
+    model: record.Hold,
+    member: Candidate,
+    declared: Collection[str],
+) -> bool:
+    """True for a job, and for a worker that the restored code does not have yet."""
+    spec = member.spec
+    if automation.is_enabled(spec.source) or spec.published or spec.backend_ports:
+        return False
+    if spec.is_job:
+        return True
+    release = stored.find(model.release) or stored
+    restored = record.select(release.services, record.get_application(member.name))
+    working = stored.list_working(member.name)
+    if working and member.name not in restored:
+        # If another service has disappeared, this one may have its work.
+        return restored.keys() <= set(declared)
+    # A worker may have `restart: "no"` too, so rely on how the rollback has treated it.
+    was_skipped = working and working[0].differs_from(restored[member.name])
+    is_renamed = not working and model.is_suspended
+    return one_off_jobs.is_declared(spec) and bool(was_skipped or is_renamed)
 
 
 def _is_shared(hold: record.Hold, other: record.Hold) -> bool:
@@ -162,7 +209,7 @@ def _is_shared(hold: record.Hold, other: record.Hold) -> bool:
 
     Promotions of 0.3.0 and `imagesFrom` record only digests, which do not show their source.
     """
-    if not hold.replaces_image or not other.replaces_image:
+    if not all(one.replaces_image or one.is_suspended for one in (hold, other)):
         return False
     return any(
         one.has_source(two.source) or not (one.code and two.code)
@@ -171,5 +218,9 @@ def _is_shared(hold: record.Hold, other: record.Hold) -> bool:
     )
 
 
-def _has_only_jobs(holds: Mapping[str, record.Hold]) -> bool:
-    return all(hold.is_suspended for hold in holds.values())
+def _is_rebuild(hold: record.Hold) -> bool:
+    target = hold.target
+    return not hold.restores_values and all(
+        target.code and one.code == target.code and not one.has_content(target.source)
+        for one in hold.rejected
+    )

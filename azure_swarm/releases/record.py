@@ -58,7 +58,7 @@ class Hold:
     rejected: Sequence[versions.Version]
     """The versions that were rolled back."""
     is_suspended: bool = False
-    """Whether the service is a one-off job, which does not run while it is held."""
+    """Whether no version may run: it is a one-off job, or the rejected release added it."""
 
     @property
     def replaces_image(self) -> bool:
@@ -67,6 +67,17 @@ class Hold:
         return not all(
             versions.is_same_image(image, one.image) for one in self.rejected
         )
+
+    @property
+    def restores_values(self) -> bool:
+        """True if the rollback restored a command, variable, config or port."""
+        return any(map(self.target.list_restorable, self.rejected))
+
+    @property
+    def is_retriable(self) -> bool:
+        """True if the last rollback only undid a failed promotion."""
+        newest = self.rejected[0]
+        return all(one.is_retriable for one in self.rejected if one.is_same(newest))
 
     def applies_to(self, wanted: versions.Version) -> bool:
         """True if the project's files would deploy a version that was rolled back.
@@ -77,6 +88,13 @@ class Hold:
         for rejected in self.rejected:
             restored = self.target.list_restorable(rejected)
             is_unchanged = restored.keys().isdisjoint(wanted.list_changes(rejected))
+            is_reverted = not restored and self.target.has_content(wanted.source)
+            if (
+                is_reverted
+                and wanted.source
+                and not rejected.has_content(wanted.source)
+            ):
+                continue
             if is_unchanged and (
                 not wanted.source or rejected.has_source(wanted.source)
             ):
@@ -279,9 +297,15 @@ class Record:
         is_suspended: bool = False,
     ) -> None:
         """Record a service's rollback to a release, so that later updates do not undo it."""
-        target = release.services[name]
         is_unfinished = self.promotion is not None and not self.promotion.is_complete
         attempted = dataclasses.replace(running, is_retriable=is_unfinished)
+        target = release.services.get(name)
+        if target is None:
+            self.holds.setdefault(
+                name, Hold(release.number, running, [attempted], True)
+            )
+            return
+
         candidates = [attempted, self.services.get(name, attempted), *also_rejected]
         if earlier := self.holds.pop(name, None):
             # Going forward again does not reject the release that ran in between.

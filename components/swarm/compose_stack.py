@@ -32,7 +32,7 @@ from azure_swarm.components.swarm import (
     volume_names,
 )
 from azure_swarm.compose import data_folders, env_sources
-from azure_swarm.engine_api import ApiObject, Service, comparison, disk
+from azure_swarm.engine_api import ApiObject, Service, comparison, disk, one_off_jobs
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import record, versions
@@ -578,9 +578,12 @@ class ComposeStack(pulumi.ComponentResource):
             own = container.get("Sysctls", {})
             container["Sysctls"] = {**comparison.KEEPALIVE, **own}
 
-        container["Image"], login, is_held = self._images.choose(service, wanted, hold)
+        container["Image"], login = self._images.choose(
+            service, wanted, hold, decision.is_held
+        )
+        is_held: pulumi.Output[bool] = pulumi.Output.from_input(decision.is_held)
         if reported := hold or update.record.holds.get(spec["Name"]):
-            subject = (self, update.record, spec["Name"], reported)
+            subject = (self, update.record, view, reported)
             is_held.apply(functools.partial(held_services.report, *subject))
         self.images[service] = pulumi.Output.from_input(container["Image"])
         if wanted.is_private and versions.PINNED_DIGEST in view.environment:
@@ -603,9 +606,12 @@ class ComposeStack(pulumi.ComponentResource):
         depends_on = self._guard.delay(depends_on)
         on_swarm = self._cluster.make_options(self, depends_on)
         hidden, options = self._hide_secrets(args, on_swarm)
-        if hold and hold.is_suspended:
-            suspend = functools.partial(held_services.suspend, spec["Mode"])
-            hidden["spec"]["Mode"] = is_held.apply(suspend)
+        if decision.is_suspended is not False:
+            modes = {False: spec["Mode"], True: one_off_jobs.scale(spec["Mode"], 0)}
+            is_suspended: pulumi.Output[bool] = pulumi.Output.from_input(
+                decision.is_suspended
+            )
+            hidden["spec"]["Mode"] = is_suspended.apply(modes.get)
         self.services[service] = sdk.Service(name, hidden, options)
         if record.get_application(spec["Name"]) not in record.BUILT_IN:
             update.services[spec["Name"]] = release_record.DeclaredService(

@@ -1,16 +1,17 @@
 """Applies the rollbacks that are still in effect to the services of a `ComposeStack`."""
 
+import collections
 import dataclasses
 from collections.abc import Collection, Mapping
-from typing import Any
 
 import pulumi
 
 from azure_swarm import compose
+from azure_swarm.components import inputs
 from azure_swarm.components.host import present
 from azure_swarm.components.swarm import env_values, release_record, service_images
 from azure_swarm.compose import secret_texts
-from azure_swarm.engine_api import ApiObject, Service, automation, databases
+from azure_swarm.engine_api import ApiObject, Service, one_off_jobs
 from azure_swarm.releases import holds, record, versions
 
 
@@ -23,6 +24,9 @@ class Decision:
     hold: record.Hold | None
     parts: versions.Parts
     """The restored values that replace those of the compose files."""
+    is_held: pulumi.Input[bool]
+    """An output if a moved tag may end the hold."""
+    is_suspended: pulumi.Input[bool]
 
 
 def decide(
@@ -30,7 +34,10 @@ def decide(
     update: release_record.Update,
     images: service_images.ServiceImages,
 ) -> dict[str, Decision]:
-    """Declare the image of each service, and decide which services stay rolled back."""
+    """Declare the image of each service, and decide which services stay rolled back.
+
+    Raise a `ComponentError` if new code would start without a job that is rolled back.
+    """
     wanted = {key: images.declare(key) for key in model.services}
     secret_parts = {}
     candidates = {}
@@ -41,9 +48,8 @@ def decide(
             spec["Name"],
             dataclasses.replace(version, source=wanted[key].source),
             images.get_group(key),
+            Service(spec),
             is_built=model.built_by.get(key, key) in model.builds,
-            is_job=Service(spec).is_job and not automation.is_enabled(spec),
-            is_database=databases.is_database(spec),
         )
 
     held = holds.decide(
@@ -53,59 +59,130 @@ def decide(
         key: held[one.name].list_parts(one.version) if one.name in held else {}
         for key, one in candidates.items()
     }
-    # Restored values are declared before any tag is resolved, so a moved tag cannot end them.
-    pinned = {one.group for key, one in candidates.items() if parts[key]}
+    is_held: dict[str, pulumi.Input[bool]] = {
+        key: one.name in held for key, one in candidates.items()
+    }
+    if not update.keeps_images:
+        _refuse_skipped_jobs(model, update.record, candidates, held)
+        groups: dict[str, holds.Holds] = collections.defaultdict(dict)
+        for key, one in candidates.items():
+            if one.name in held:
+                groups[one.group][key] = held[one.name]
+        is_held |= _follow_tags(images, wanted, groups.values())
+
     decisions = {}
     for key, one in candidates.items():
-        if one.group in pinned:
-            wanted[key] = dataclasses.replace(wanted[key], follows_tag=False)
         hold = held.get(one.name)
         if not hold and _keeps_code(update, one):
             update.with_earlier_code.add(one.name)
             parts[key] = _keep_port(update.record, one)
-        decisions[key] = Decision(wanted[key], secret_parts[key], hold, parts[key])
+        is_suspended = is_held[key] if hold and hold.is_suspended else False
+        if update.keeps_images and _is_idle_job(one):
+            # Its rollback may be lifted, but it still has the older image.
+            is_suspended = True
+        decisions[key] = Decision(
+            wanted[key], secret_parts[key], hold, parts[key], is_held[key], is_suspended
+        )
     return decisions
 
 
-def suspend(mode: Mapping[str, Any], is_held: bool) -> Mapping[str, Any]:
-    """Return a job's `Mode` without replicas if it is held. A global job has none to remove."""
-    if is_held and "ReplicatedJob" in mode:
-        return {"ReplicatedJob": {"MaxConcurrent": 0, "TotalCompletions": 0}}
-    if is_held and "Replicated" in mode:
-        return {"Replicated": {"Replicas": 0}}
-    return mode
+def _follow_tags(
+    images: service_images.ServiceImages,
+    wanted: Mapping[str, service_images.Wanted],
+    groups: Collection[holds.Holds],
+) -> dict[str, pulumi.Output[bool]]:
+    """Return whether each hold lasts, for those that a moved tag may end."""
+    # Restored values are declared before any tag is resolved, so a moved tag cannot end them.
+    fixed = [
+        one for one in groups if any(hold.restores_values for hold in one.values())
+    ]
+    if any(map(holds.is_incidental, fixed)):
+        return {}
+    lasting = {
+        key: images.is_still_rejected(wanted[key], hold)
+        for group in groups
+        for key, hold in group.items()
+        if group not in fixed and wanted[key].follows_tag
+    }
+    if lasting:
+        has_no_fix = pulumi.Output.all(*lasting.values()).apply(all)
+        for group in filter(holds.is_incidental, groups):
+            lasting |= dict.fromkeys(group, has_no_fix)
+    return lasting
+
+
+def _is_idle_job(service: holds.Candidate) -> bool:
+    """True for a one-off job that is deployed with zero replicas."""
+    deployed = map(Service, present.list_specs(service.name))
+    is_job = one_off_jobs.is_declared(service.spec)
+    return is_job and any(spec.tasks.high == 0 for spec in deployed)
+
+
+def _refuse_skipped_jobs(
+    model: compose.StackSpec,
+    stored: record.Record,
+    candidates: Mapping[str, holds.Candidate],
+    held: holds.Holds,
+) -> None:
+    """Refuse a new image for a service that waits for a held job that has never succeeded."""
+    for key, service in candidates.items():
+        source = service.version.source
+        is_known = any(
+            one.has_source(source) for one in stored.list_working(service.name)
+        )
+        if service.name in held or is_known or not source:
+            continue
+        for job in candidates.keys() & model.depends_on.get(key, {}).keys():
+            name = candidates[job].name
+            hold = held.get(name)
+            if (
+                hold
+                and hold.is_suspended
+                and not holds.has_succeeded(stored, name, hold)
+            ):
+                raise inputs.ComponentError(
+                    f"Service '{service.name}' would get a new image without '{name}', which "
+                    "it depends on, and which is rolled back. Fix or revert that job. "
+                    f"{_advise(stored, name, hold)}"
+                )
 
 
 def report(
     stack: pulumi.Resource,
     stored: record.Record,
-    name: str,
+    spec: Service,
     hold: record.Hold,
     is_held: bool,
 ) -> None:
     """Warn that the rollback of a service continues, or that it ends."""
+    name = spec.name
     if not is_held:
-        reason = (
-            "its application has a fix"
-            if hold.is_suspended
-            else "its source has changed"
-        )
-        pulumi.warn(f"The rollback of service '{name}' ends, because {reason}.", stack)
+        cause = "application" if holds.is_incidental({name: hold}) else "source"
+        reason = f"because its {cause} has changed"
+        pulumi.warn(f"The rollback of service '{name}' ends, {reason}.", stack)
         return
-    state = f"Service '{name}' stays rolled back to release {hold.release}"
-    if hold.is_suspended:
-        state = f"The one-off job '{name}' is rolled back, and does not run"
+    state = f"stays rolled back to release {hold.release}"
+    if hold.is_suspended and not spec.is_on_every_node:
+        state = "is rolled back, and does not run"
+    end = "the next promotion" if hold.is_retriable else "its source changes"
+    pulumi.warn(
+        f"Service '{name}' {state} until {end}. {_advise(stored, name, hold)}", stack
+    )
+
+
+def _advise(stored: record.Record, name: str, hold: record.Hold) -> str:
+    """Return a sentence on how to deploy the version that a hold rejects."""
+    commands = env_values.make_hints()
+    if hold.is_retriable:
+        return f"To retry it, run '{stored.suggest_deployment(commands)}'."
     # A hold that this update extends to a service is not on record under that name yet.
     image = hold.rejected[0].image
     owners = [
         key for key, one in stored.holds.items() if one.rejected[0].image == image
     ]
     owner = name if name in stored.holds else owners[0]
-    command = env_values.make_hints().make("rollback", LIFT=True, SERVICE=owner)
-    pulumi.warn(
-        f"{state} until its source changes. To deploy it anyway, first run '{command}'.",
-        stack,
-    )
+    command = commands.make("rollback", LIFT=True, SERVICE=owner)
+    return f"To deploy it anyway, first run '{command}'."
 
 
 def _keeps_code(update: release_record.Update, service: holds.Candidate) -> bool:

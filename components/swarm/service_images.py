@@ -6,7 +6,7 @@ The choice depends on the previous update (docs/adr/releases.md).
 import dataclasses
 import fnmatch
 from collections.abc import Mapping, Sequence
-from typing import Any, NamedTuple, NotRequired, TypedDict
+from typing import Any, NotRequired, TypedDict
 
 import pulumi
 
@@ -14,7 +14,7 @@ from azure_swarm import compose, failures, hints, wording
 from azure_swarm.components import inputs, last_update
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
-from azure_swarm.components.swarm import build_sources, swarm_cluster
+from azure_swarm.components.swarm import build_sources, env_values, swarm_cluster
 from azure_swarm.engine_api import Service, comparison
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
@@ -50,14 +50,6 @@ class Wanted:
     """The digest of an earlier build of this source, if the state still has that build."""
     follows_tag: bool = False
     """Whether this update gives the image's tag its current digest."""
-
-
-class Choice(NamedTuple):
-    """The image that a service runs, its pull credentials, and whether it stays rolled back."""
-
-    image: pulumi.Input[str]
-    login: pulumi.Input[Any] | None
-    is_held: pulumi.Output[bool]
 
 
 class ServiceImages:
@@ -117,23 +109,19 @@ class ServiceImages:
         builds = self._model.builds
         return next(f"build {key}" for key in builds if builds[key] == builds[builder])
 
-    def choose(self, service: str, wanted: Wanted, hold: record.Hold | None) -> Choice:
-        """Choose a service's image, taking rollbacks and `--keep-images` into account.
-
-        If this update resolves the image's tag to a digest that was not rolled back, the
-        rollback ends.
-        """
+    def choose(
+        self,
+        service: str,
+        wanted: Wanted,
+        hold: record.Hold | None,
+        is_held: pulumi.Input[bool],
+    ) -> tuple[pulumi.Input[str], pulumi.Input[Any] | None]:
+        """Return a service's image and pull credentials, given rollbacks and `--keep-images`."""
         image, login = self._choose_image(service, wanted, hold)
-        if not hold or not wanted.follows_tag or self._update.keeps_images:
-            return Choice(image, login, pulumi.Output.from_input(hold is not None))
-
-        is_held = self._is_still_rejected(wanted, hold)
+        if not isinstance(is_held, pulumi.Output):
+            return image, login
         new_image, new_login = self._choose_image(service, wanted, None)
-        return Choice(
-            _select(is_held, image, new_image),
-            _select(is_held, login, new_login),
-            is_held,
-        )
+        return _select(is_held, image, new_image), _select(is_held, login, new_login)
 
     def _choose_image(
         self,
@@ -166,7 +154,7 @@ class ServiceImages:
                 return version.image
         return None
 
-    def _is_still_rejected(
+    def is_still_rejected(
         self, wanted: Wanted, hold: record.Hold
     ) -> pulumi.Output[bool]:
         """True unless the tag of a rolled back image is known to have moved to another digest."""
@@ -295,6 +283,17 @@ class ServiceImages:
                 f"Service '{name}' has no image in the promoted release {promotion.release} "
                 f"of stack {promotion.stack}. Promote a release that has this service, or "
                 "deploy from a commit that does not have it."
+            )
+        stored = self._update.record
+        is_new = key not in stored.services and not self.find_kept(service)
+        is_unfinished = (
+            promotion and not promotion.is_complete and self._update.keeps_images
+        )
+        if is_unfinished and is_new and stored.services:
+            raise inputs.ComponentError(
+                f"Service '{name}' has no running image to keep, because its promotion did "
+                f"not finish. Run '{stored.suggest_deployment(env_values.make_hints())}', "
+                "or deploy from a commit that does not have this service."
             )
         args: copied_image.CopiedImageArgs = {
             "registry": self._args["registry"],

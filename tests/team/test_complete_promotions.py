@@ -98,3 +98,20 @@ def test_the_advice_after_a_failed_promotion_leads_to_one_release(request, engin
     team.follow(status, "promote")
     assert set(team.lab.running("prod").values()) == {"v2"}
     assert notes.list_numbers(team.ada, "prod") == ["2 runs", 1]
+
+
+@pytest.mark.long
+def test_up_does_not_start_the_new_service_of_a_failed_promotion(fast_lab):
+    team = Team(fast_lab, STACKS)
+    team.promote("v1")
+    team.edit("mailer", **team.services["web"])
+    team.release("v2", stack="test")
+    team.fail_migration("v2")
+    assert team.ada.run(PROMOTE).code
+
+    refused = team.ada.run("up --keep-images -s prod --yes")
+
+    assert "mailer" not in fast_lab.running("prod")
+    team.fail_migration(None)
+    team.follow(refused, "promote")
+    assert fast_lab.running("prod")["mailer"] == "v2"

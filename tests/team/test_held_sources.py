@@ -2,6 +2,7 @@
 
 import pytest
 
+from azure_swarm.engine_api import Service
 from tests.team import notes, one_source, released_version
 from tests.team.lab import FAST
 from tests.team.one_source import PROMOTE, STACKS, Team
@@ -50,6 +51,110 @@ def test_renamed_and_added_services_stay_rolled_back_until_it_is_lifted(fast_lab
     assert (team.migrations, team.serving()) == ([], {"v1"})
     team.follow(team.follow(result, "rollback"), "up")
     assert (team.migrations, team.serving()) == (["v2"], {"v2"})
+
+
+def test_what_the_rejected_release_added_does_not_run_here_or_in_prod(fast_lab):
+    team = Team(fast_lab, STACKS)
+    team.release("v1", stack="test")
+    team.edit("mailer", build=".", command=["mail"], deploy=FAST)
+    team.edit("migrate2", image="backfill:1", deploy={"mode": "replicated-job"})
+    team.release("v2", stack="test")
+    team.ada.must("rollback -s test --yes")
+    team.migrations.clear()
+    team.edit("migrate2", environment={"TOKEN": "second"})
+
+    assert "is rolled back" in team.ada.run("restart migrate -s test --yes").text
+    team.ada.must("up -s test --yes")
+    assert "has rolled back. Fix or revert" in team.ada.run(PROMOTE).text
+
+    assert (team.migrations, fast_lab.tasks("notes_mailer", "test")) == ([], [])
+    team.ada.must("rollback 1 --service migrate -s test --yes")
+    assert team.migrations == ["v1"]
+
+
+def test_new_code_does_not_start_without_its_held_migration(fast_lab):
+    team = Team(fast_lab, migrate={"image": "migrator:1", "command": ["migrate"]})
+    team.edit("migrate", restart="on-failure")
+    team.edit("api", image="api:1", depends_on=team.services["web"]["depends_on"])
+    team.release("v1")
+    team.edit("migrate", image="migrator:2")
+    team.edit("api", image="api:2")
+    team.commit("v2")
+    team.fail_migration("migrator:2=first")
+    team.follow(team.ada.run("up --yes"), "rollback")
+
+    refused = team.ada.run("up --yes")
+
+    assert Service(fast_lab.specs()["notes_migrate"]).tasks.high == 0
+    assert "'notes_api' would get a new image without 'notes_migrate'" in refused.text
+    team.fail_migration(None)
+    team.follow(team.follow(refused, "rollback"), "up")
+    assert fast_lab.running()["api"] == "api:2=first"
+
+
+@pytest.mark.long
+def test_a_fix_under_the_same_tag_releases_the_migration(fast_lab):
+    app = {"image": "app:main", "deploy": FAST}
+    job = {"image": "migrator:main", "deploy": {"mode": "replicated-job"}}
+    team = Team(fast_lab, migrate=job, web=app, worker=app)
+    team.release("v1")
+    fast_lab.tags.update({"migrator:main": "2", "app:main": "2"})
+    team.ada.must("up --pull --yes")
+    team.ada.must("rollback --yes")
+    team.ada.must("up --pull --yes")
+    team.migrations.clear()
+    fast_lab.tags["app:main"] = "3"
+
+    team.ada.must("up --pull --yes")
+
+    assert (team.migrations, team.serving()) == (["migrator:main=2"], {"app:main=3"})
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("fix", ["cache:1", "cache:3"])
+def test_the_fix_of_a_compose_file_releases_the_images_that_contain_it(fast_lab, fix):
+    team = Team(fast_lab, cache={"image": "cache:1", "deploy": FAST})
+    team.release("v1")
+    team.edit("cache", image="cache:2")
+    team.release("v1")
+    team.ada.must("rollback --yes")
+    team.edit("cache", image=fix)
+
+    team.release("v1")
+
+    assert "rolled back" not in team.ada.must("releases").text
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("ending", ["--lift", "2"])
+def test_kept_images_do_not_run_the_older_migration_after_a_rollback_ends(
+    fast_lab, ending
+):
+    team = roll_back(fast_lab)
+    team.ada.must("up --yes")
+    team.ada.must(f"rollback {ending} --yes")
+
+    team.ada.must("up --keep-images --yes")
+    team.ada.must("up --yes")
+
+    assert team.migrations == ["v2"]
+
+
+@pytest.mark.long
+def test_a_rolled_back_variable_does_not_return_with_a_promotion(fast_lab):
+    team = Team(fast_lab, STACKS)
+    team.promote("v1")
+    team.edit("web", environment={"MODE": "typo"})
+    team.release("v1", stack="test")
+    team.ada.must("rollback -s test --yes")
+    team.follow(team.ada.run(PROMOTE), "rollback")
+    team.promote("v1")
+    team.ada.must("rollback -s prod --yes")
+    team.edit("worker", deploy=FAST | {"replicas": 2})
+
+    team.promote("v1")
+
+    assert "MODE=typo" not in Service(fast_lab.specs("prod")["notes_web"]).environment
 
 
 def test_a_fixed_variable_of_one_service_ends_the_rollback_of_its_source(fast_lab):

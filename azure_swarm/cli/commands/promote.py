@@ -61,6 +61,7 @@ def run(
     holds.allow_retry(current)
     sources = _list_sources(promoted, written)
     promotion_checks.refuse_rejected(other, other_record, current, sources)
+    promotion_checks.refuse_rejected_files(other, other_record, current, projects)
     warnings += _list_warnings(other, other_record, chosen, untested)
     for project in projects.values():
         warnings += promotion_checks.list_build_variables(other, project)
@@ -173,9 +174,7 @@ def _list_warnings(
         )
     if stored.holds:
         warnings.append(
-            f"Stack {source.name} has rolled back {', '.join(sorted(stored.holds))}. "
-            "Commands, environment variables and configs come from this checkout, so "
-            "revert any bad change to them first."
+            f"Stack {source.name} has rolled back {', '.join(sorted(stored.holds))}."
         )
     return warnings
 

@@ -1,11 +1,12 @@
 """Restart a service by replacing its tasks."""
 
+from azure_swarm import operate
 from azure_swarm.cli import declarations
 from azure_swarm.engine_api import ApiObject, automation
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import tasks
 from azure_swarm.operate.hosts import data_guard, job_runs, restarts
-from azure_swarm.operate.stack import state
+from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -27,6 +28,7 @@ def run(stack: Stack, service: str) -> int:
             text = await job_runs.plan_run(client, found["ID"])
         else:
             name = found["Spec"]["Name"]
+            _refuse_suspended(stack, name)
             await data_guard.refuse_loss(
                 stack, hosts, "a restart", lambda volume: volume.service == name
             )
@@ -64,6 +66,16 @@ def run(stack: Stack, service: str) -> int:
         return 130
     print(result)
     return 0
+
+
+def _refuse_suspended(stack: Stack, name: str) -> None:
+    hold = release_state.read_record(stack.export).holds.get(name)
+    if hold and hold.is_suspended:
+        lift = stack.hints.make("rollback", LIFT=True, SERVICE=name)
+        raise operate.ToolError(
+            f"Service {name} is rolled back, and does not run until its source changes. "
+            f"To deploy it anyway, run '{lift}', and then '{stack.hints.make('up')}'."
+        )
 
 
 def _list_secrets(stack: Stack, name: str) -> list[str]:

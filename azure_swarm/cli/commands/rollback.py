@@ -150,8 +150,10 @@ def _show_result(
     stack: Stack, plan: rollback_plans.Plan, stored: record.Record
 ) -> None:
     subject = f"Stack {stack.name} ({', '.join(plan.targets)}) runs {plan.title}"
-    rejected = [one for hold in stored.holds.values() for one in hold.rejected]
-    if plan.steps and any(version.is_retriable for version in rejected):
+    if any(
+        stored.holds[name].is_retriable
+        for name in plan.steps.keys() & stored.holds.keys()
+    ):
         retry = stored.suggest_deployment(stack.hints)
         print(f"{subject}. To retry the failed promotion, run '{retry}'.")
     elif plan.steps:

@@ -1,7 +1,7 @@
 """Chooses the images that `promote` takes from a release of another stack."""
 
 import itertools
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from azure_swarm import compose, operate, pulumi_files
 from azure_swarm.engine_api import databases
@@ -59,7 +59,7 @@ def make_promotion(
         applications=release.applications,
         sources={
             digests[name]: _identify(
-                digests[name], source_record, stored.holds.get(name)
+                digests[name], source_record, stored.holds.values()
             )
             for name in built
         },
@@ -67,7 +67,7 @@ def make_promotion(
 
 
 def _identify(
-    digest: str, source_record: record.Record, hold: record.Hold | None
+    digest: str, source_record: record.Record, holds: Iterable[record.Hold]
 ) -> str:
     """Return the source of a promoted image: its digest, and the hash of its source code.
 
@@ -81,14 +81,21 @@ def _identify(
     code = codes.get(digest)
     if not code:
         return digest
-    same = (
-        [one for one in hold.rejected if codes.get(one.digest) == code] if hold else []
-    )
-    has_values = hold and any(map(hold.target.list_restorable, same))
-    if hold and codes.get(hold.target.digest) == code and not has_values:
+    related = [
+        hold
+        for hold in holds
+        if any(codes.get(one.digest) == code for one in hold.rejected)
+    ]
+    if related and all(
+        codes.get(hold.target.digest) == code and not hold.restores_values
+        for hold in related
+    ):
         # The releases differ only in untracked files, such as a JAR, and so will the fix.
         return digest
-    return " ".join([digest, *(one.digest for one in same if not one.code), code])
+    rejected = {one.digest for hold in related for one in hold.rejected if not one.code}
+    return " ".join(
+        [digest, *sorted(one for one in rejected if codes.get(one) == code), code]
+    )
 
 
 def check_detached(stack: Stack, source: Stack) -> bool:

@@ -36,7 +36,7 @@ def check_checkout(
             has_files = origins.hash_files(root, paths) == origin.files
         else:
             has_files = all(origins.matches_commit(commit, file) for file in files)
-        subject = f"commit {commit[:10] or 'unknown'} of release {release.number} in stack {source.name}"
+        subject = f"commit {commit[:10] or 'unknown'} of release {release.number}"
         is_missing = origins.is_commit_missing(folder, commit)
         if is_missing and not has_files:
             raise operate.ToolError(
@@ -81,12 +81,35 @@ def refuse_rejected(
                 name, hold.target
             )
             if is_rejected and not restored.has_source(image):
-                lift = source.hints.make("rollback", LIFT=True, SERVICE=owner)
-                raise operate.ToolError(
-                    f"Service {name} would get a version that stack {source.name} has rolled "
-                    f"back. Fix or revert the change, run '{source.hints.make('up')}', and "
-                    f"promote that release. To deploy it anyway, first run '{lift}'."
-                )
+                raise _make_refusal(source, name, owner)
+
+
+def refuse_rejected_files(
+    source: Stack,
+    stored: record.Record,
+    current: record.Record,
+    projects: Mapping[str, compose.Project],
+) -> None:
+    """Raise a `ToolError` if the checkout may have values or a job that the source rolled back."""
+    checkout = origins.read_checkout(source.project.folder)
+    services = {f"{name}_{key}" for name in projects for key in projects[name].services}
+    for name in sorted((stored.holds.keys() & services) - current.holds.keys()):
+        hold = stored.holds[name]
+        restored = stored.find(hold.release) or stored
+        is_added = hold.is_suspended and name not in restored.services
+        earlier = [one.origin for one in stored.releases if one.number <= hold.release]
+        is_earlier = any(one.commit == checkout.commit for one in earlier)
+        if (hold.restores_values or is_added) and (checkout.dirty or not is_earlier):
+            raise _make_refusal(source, name, name)
+
+
+def _make_refusal(source: Stack, name: str, held: str) -> operate.ToolError:
+    lift = source.hints.make("rollback", LIFT=True, SERVICE=held)
+    return operate.ToolError(
+        f"Service {name} could get a version that stack {source.name} has rolled "
+        f"back. Fix or revert the change, run '{source.hints.make('up')}', and "
+        f"promote that release. To deploy it anyway, first run '{lift}'."
+    )
 
 
 def list_build_variables(source: Stack, project: compose.Project) -> Iterator[str]:

@@ -106,7 +106,7 @@ def _catch_up(stack: Stack, stored: record.Record, survey: surveys.Survey) -> No
         # The spec of a held job has its rejected version, or no replicas.
         held = {version.image for version in (hold.target, *hold.rejected)}
         if hold.is_suspended and name in stated and stated[name].image in held:
-            stated[name] = stored.services[name]
+            stated[name] = stored.services.get(name, hold.target)
     expected = {
         **stated,
         **{name: exported[name] for name in exported if name in stored.declared},

@@ -24,6 +24,8 @@ class Step:
     running: versions.Version
     image: str
     parts: versions.Parts
+    resumes: bool
+    """Whether the user has named a held job, which may have zero replicas by now."""
 
 
 @dataclasses.dataclass
@@ -258,11 +260,15 @@ class Planner:
         if target is None:
             plan.left[name] = (
                 f"Service {name} was added later, and is not removed. If it has the source "
-                "of a rolled-back service, the next update rolls it back too."
+                "of a rolled-back service, the next update stops it or rolls it back."
             )
+            if name in self._one_off:
+                plan.jobs[name] = release
             return
 
-        is_due = self._is_due(name, target)
+        hold = self.record.holds.get(name)
+        is_suspended = hold is not None and hold.is_suspended
+        is_due = self._is_due(name, target) or (is_named and is_suspended)
         exemption = self._find_exemption(name, target)
         if is_due and exemption and not is_named:
             option = self._stack.hints.option("SERVICE", name)
@@ -273,10 +279,11 @@ class Planner:
 
         parts = target.list_restorable(running)
         if is_due:
-            plan.steps[name] = Step(release, running, target.image, parts)
+            plan.steps[name] = Step(
+                release, running, target.image, parts, is_named and is_suspended
+            )
         kept = ", ".join(sorted(set(target.list_changes(running)) - parts.keys()))
-        hold = self.record.holds.get(name)
-        if kept and not (hold and hold.is_suspended):
+        if kept and not is_suspended:
             plan.left[name] = f"These changes of {name} are not rolled back: {kept}."
             if self.list_remounted({name: target}):
                 plan.left[name] += f" {KEEP_MOUNTS}"

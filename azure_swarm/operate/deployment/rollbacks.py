@@ -6,11 +6,20 @@ rollback finishes it.
 """
 
 import asyncio
+import math
 from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.engine_api import ApiObject, Service, names, routing
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    automation,
+    names,
+    one_off_jobs,
+    rollout_status,
+    routing,
+)
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import rollback_plans
 from azure_swarm.operate.hosts import data_guard
@@ -18,6 +27,7 @@ from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm import options
+from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport.hosts import EngineError, Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -99,7 +109,7 @@ class Rollback:
                 name, self._restore(spec, step) if Service(spec).is_readable else spec
             )
         if "images" in stack.outputs:
-            for name in [*self._steps, *self._jobs]:
+            for name in changed.services.keys() & {*self._steps, *self._jobs}:
                 edit.set_exported_image(name, changed.services[name].image)
         stack.replace_state(stack.whole_export, edit.result)
 
@@ -112,6 +122,8 @@ class Rollback:
         errors = {}
 
         async def update(hosts: Hosts) -> None:
+            for name in self._jobs:
+                await _end_retries(self._open(hosts).get(), entries[name]["id"])
             async with self._stack.cloud.open_manager() as azure:
                 provider = service_type.Service(
                     self._open(hosts), snapshots.Precaution(azure)
@@ -179,6 +191,8 @@ class Rollback:
         self._configs[versions.make_hash(content)] = identity
 
     def _restore(self, spec: ApiObject, step: rollback_plans.Step) -> ApiObject:
+        if step.resumes and Service(spec).tasks.high == 0:
+            spec = {**spec, "Mode": one_off_jobs.scale(spec["Mode"], 1)}
         return versions.replace_parts(
             versions.replace_image(spec, step.image),
             step.parts,
@@ -213,6 +227,16 @@ class Rollback:
         if place := state.find_disk(self._stack.export):
             wanted["snapshotDiskId"] = place["diskId"]
         await provider.update(context, entry["id"], live, wanted)
+
+
+async def _end_retries(client: SwarmClient, job_id: str) -> None:
+    """Stop a failed job whose restart policy would repeat its rejected version forever."""
+    job, tasks, nodes = await convergence.read_service(client, job_id)
+    run = rollout_status.judge(job, tasks, nodes)
+    is_failing = run.failures and run.verdict is not rollout_status.Verdict.DONE
+    if is_failing and automation.count_attempts(job["Spec"]) == math.inf:
+        mode = one_off_jobs.scale(job["Spec"]["Mode"], 0)
+        await client.change(f"/services/{job_id}", lambda spec: spec.update(Mode=mode))
 
 
 def _make_context(service: release_state.Entry) -> kit.Context:
