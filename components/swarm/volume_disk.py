@@ -240,7 +240,8 @@ class VolumeDisk(pulumi.ComponentResource):
         on_azure.retain_on_delete = True
         if present_gib and "diskId" in previous and plugins.is_run_by_pulumi():
             check = _refuse_deleted(previous["diskId"], args["cluster"].provider)
-            on_azure.depends_on = pulumi.Output.from_input(check).apply(lambda _: [])
+            checked: pulumi.Output[None] = pulumi.Output.from_input(check)
+            on_azure.depends_on = checked.apply(lambda _: [])
         managed = compute.Disk(
             name,
             resource_group_name=place.group_name,
