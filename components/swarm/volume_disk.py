@@ -313,7 +313,7 @@ async def _refuse_deleted(disk_id: str, provider: pulumi.ProviderResource) -> No
 
     To change the disk's size or tags, azure-native sends a request that would create it again.
     """
-    # The cluster's provider logs in to Azure anyway, but is missing after a host has failed.
+    # The cluster's provider logs in to Azure anyway, but has no ID if its dependency fails.
     options = pulumi.InvokeOptions(
         provider=provider if await provider.id.future() else None
     )
