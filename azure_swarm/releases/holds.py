@@ -133,7 +133,7 @@ def _list_matching(
         hold
         for name, hold in known.items()
         if name != member.name
-        and any(version.has_source(member.version.source) for version in hold.rejected)
+        and hold.rejects(member.version.source)
         and (hold.replaces_image or (is_new and name not in declared))
     ]
 

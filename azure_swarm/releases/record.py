@@ -79,6 +79,10 @@ class Hold:
         newest = self.rejected[0]
         return all(one.is_retriable for one in self.rejected if one.is_same(newest))
 
+    def rejects(self, source: str) -> bool:
+        """True if a rejected version has this image source, whatever its values."""
+        return any(version.has_source(source) for version in self.rejected)
+
     def applies_to(self, wanted: versions.Version) -> bool:
         """True if the project's files would deploy a version that was rolled back.
 

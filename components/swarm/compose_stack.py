@@ -549,7 +549,8 @@ class ComposeStack(pulumi.ComponentResource):
         written = self._args["model"].services[service]
         update = self._cluster.update
         decision = self._decisions[service]
-        wanted, hold = decision.wanted, decision.hold
+        wanted = decision.wanted
+        hold = decision.hold
         if decision.parts:
             written = versions.replace_parts(
                 written, decision.parts, self._restore_config

@@ -40,7 +40,8 @@ def test_a_held_migration_does_not_run_until_the_fix(request, engine):
 
 def test_renamed_and_added_services_stay_rolled_back_until_it_is_lifted(fast_lab):
     team = roll_back(fast_lab)
-    old, team.services = team.services, {}
+    old = team.services
+    team.services = {}
     team.edit("migration", **old["migrate"], deploy={"mode": "replicated-job"})
     team.edit("site", build=".", deploy=FAST)
     team.edit("mailer", **old["worker"])

@@ -81,21 +81,17 @@ def _identify(
     code = codes.get(digest)
     if not code:
         return digest
-    related = [
-        hold
-        for hold in holds
-        if any(codes.get(one.digest) == code for one in hold.rejected)
-    ]
-    if related and all(
-        codes.get(hold.target.digest) == code and not hold.restores_values
-        for hold in related
-    ):
+    rejected = set()
+    is_untracked = []
+    for hold in holds:
+        if same := [one for one in hold.rejected if codes.get(one.digest) == code]:
+            rejected |= {one.digest for one in same if not one.code}
+            has_code = codes.get(hold.target.digest) == code
+            is_untracked.append(has_code and not hold.restores_values)
+    if is_untracked and all(is_untracked):
         # The releases differ only in untracked files, such as a JAR, and so will the fix.
         return digest
-    rejected = {one.digest for hold in related for one in hold.rejected if not one.code}
-    return " ".join(
-        [digest, *sorted(one for one in rejected if codes.get(one) == code), code]
-    )
+    return " ".join([digest, *sorted(rejected), code])
 
 
 def check_detached(stack: Stack, source: Stack) -> bool:

@@ -71,16 +71,13 @@ def refuse_rejected(
     for name, image in wanted.items():
         is_running = current.services.get(name, versions.Version("")).has_source(image)
         own = current.holds.get(name)
-        if is_running or (own and own.applies_to(versions.Version("", image))):
+        if is_running or (own and own.rejects(image)):
             continue
-        for owner, hold in record.select(
-            stored.holds, record.get_application(name)
-        ).items():
-            is_rejected = any(version.has_source(image) for version in hold.rejected)
-            restored = (stored.find(hold.release) or stored).services.get(
-                name, hold.target
-            )
-            if is_rejected and not restored.has_source(image):
+        held = record.select(stored.holds, record.get_application(name))
+        for owner, hold in held.items():
+            release = stored.find(hold.release) or stored
+            restored = release.services.get(name, hold.target)
+            if hold.rejects(image) and not restored.has_source(image):
                 raise _make_refusal(source, name, owner)
 
 
