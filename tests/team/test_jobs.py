@@ -30,8 +30,8 @@ def end_tasks(lab, name, **fields):
         task.update(fields)
 
 
-def kill_migration(team):
-    """Kill `pulumi up` while its migration runs and the worker is updated. The lock remains."""
+def kill_migration(team, command=""):
+    """Kill a command or `pulumi up` while its migration runs and the worker is updated."""
     lab = team.lab
     start = memory_tasks._start
 
@@ -46,7 +46,10 @@ def kill_migration(team):
         mock.patch.object(memory_tasks, "_start", keep_running),
         kills.Kill(is_due) as kill,
     ):
-        team.ada.pulumi(PLAIN_UP)
+        if command:
+            team.ada.run(command)
+        else:
+            team.ada.pulumi(PLAIN_UP)
     assert kill.has_happened
 
 
@@ -117,6 +120,23 @@ def test_a_rollback_undoes_only_the_killed_update_and_does_not_wait(fast_lab):
     assert (fast_lab.running()["web"], fast_lab.running()["worker"]) == ("v2", "v2")
     assert team.migrations == ["v1", "v2", "v3"]
     assert len(fast_lab.tasks("notes_migrate", state="complete")) == 2
+
+
+@pytest.mark.long
+def test_plain_pulumi_keeps_the_images_of_a_killed_promotion(fast_lab):
+    promote = "promote --from test -s dev --yes"
+    team = Team(fast_lab, stacks=("test", "dev"))
+    team.release("v1", stack="test")
+    team.ada.must(promote)
+    team.release("v2", stack="test")
+    kill_migration(team, promote)
+    team.ada.pulumi(CANCEL)
+    end_migration_when_awaited(team)
+
+    assert team.ada.pulumi(PLAIN_UP).code == 0
+
+    assert fast_lab.running() == {"migrate": "v2", "web": "v1", "worker": "v2"}
+    assert team.migrations == ["v1", "v1", "v2", "v2"]
 
 
 def test_a_failed_job_keeps_its_last_successful_image_even_if_that_is_unrecorded(
@@ -192,7 +212,7 @@ def test_a_suspended_job_is_healthy_and_runs_with_the_fix(fast_lab, changes):
 
     status = team.ada.run("status")
     # The engines in memory cannot log in to a registry.
-    with mock.patch.object(inspection, "_list_refused_logins", return_value=[]):
+    with mock.patch.object(inspection, "_list_refused_logins", return_value={}):
         doctor = team.ada.run("doctor")
     team.release("v3")
 
