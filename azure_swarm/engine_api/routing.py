@@ -3,8 +3,11 @@
 The routes are the text of a JSON file, which one service hands to all proxies.
 """
 
+import functools
+import json
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 SERVICE = "sites_certificates"
 FILE = "/etc/sites/sites.json"
@@ -13,33 +16,71 @@ INTERIM = "sites_interim"
 CONFIGS = "TaskTemplate.ContainerSpec.Configs"
 """The path at which the service then differs from Pulumi's state."""
 PORTS_LABEL = "azure-swarm.backend-ports"
-"""The label with the ports at which routes reach a service, separated by spaces."""
+"""The label with the ports at which routes reach a service, such as `api=9000 web=80`.
 
-_TARGET = re.compile(r'("(?:url|address)": "\w+://(?:[^/@"]*@)?)([\w.-]+):(\d+)')
+Each port has the name of the Traefik service or middleware that uses it.
+"""
+
+_TARGET = re.compile(r'("(?:url|address)": "\w+://(?:[^/@"]*@)?)([\w.-]+):?(\d*)')
 
 
-def index_ports(routes: str) -> dict[str, list[str]]:
-    """Return the ports that routes lead to, by service."""
+def list_services(routes: str) -> set[str]:
+    """List the hosts that routes, or a part of their text, send requests to."""
+    return {service for _, service, _ in _TARGET.findall(routes)}
+
+
+def index_ports(routes: str) -> dict[str, str]:
+    """Return the ports that routes lead to, by service, in the form of the label."""
     ports: dict[str, set[str]] = {}
-    for _, service, port in _TARGET.findall(routes):
-        ports.setdefault(service, set()).add(port)
-    return {service: sorted(ports[service], key=int) for service in ports}
+    for name, entry in _list_entries(json.loads(routes or "{}")):
+        for _, service, port in _TARGET.findall(json.dumps(entry)):
+            if port:
+                ports.setdefault(service, set()).add(f"{name}={port}")
+    return {service: " ".join(sorted(ports[service])) for service in ports}
 
 
-def match_ports(old: Collection[str], new: Collection[str]) -> dict[str, str]:
-    """Map each replaced port to its successor. Adding or removing a port replaces nothing."""
-    removed = [port for port in old if port not in new]
-    added = [port for port in new if port not in old]
-    return dict(zip(removed, added, strict=True)) if len(removed) == len(added) else {}
+def list_numbers(ports: str) -> set[str]:
+    """List the port numbers in a label."""
+    return set(re.findall(r"=(\d+)", ports))
 
 
-def move_ports(routes: str, ports: Mapping[str, Collection[str]]) -> str:
+def match_ports(old: str, new: str) -> dict[str, str]:
+    """Map each replaced port of a label, such as `web=80`, to its new number.
+
+    A port whose name is gone is matched only if as many numbers are added as removed.
+    """
+    removed = sorted(list_numbers(old) - list_numbers(new), key=int)
+    added = sorted(list_numbers(new) - list_numbers(old), key=int)
+    by_name = dict(re.findall(r"(\S+)=(\d+)", new))
+    moved = {}
+    for port in sorted({*old.split()} - {*new.split()}):
+        name, _, number = port.rpartition("=")
+        if name in by_name:
+            moved[port] = by_name[name]
+        elif number in removed and len(removed) == len(added):
+            moved[port] = added[removed.index(number)]
+    return moved
+
+
+def move_ports(routes: str, ports: Mapping[str, str]) -> str:
     """Return routes that lead to the given ports of some services."""
     current = index_ports(routes)
 
-    def move(target: re.Match[str]) -> str:
+    def move(name: str, target: re.Match[str]) -> str:
         start, service, port = target.groups()
-        successors = match_ports(current[service], ports.get(service, ()))
-        return f"{start}{service}:{successors.get(port, port)}"
+        moved = match_ports(current.get(service, ""), ports.get(service, ""))
+        successor = moved.get(f"{name}={port}")
+        return f"{start}{service}:{successor}" if successor else target[0]
 
-    return _TARGET.sub(move, routes)
+    file = json.loads(routes)
+    for name, entry in _list_entries(file):
+        text = _TARGET.sub(functools.partial(move, name), json.dumps(entry))
+        entry.update(json.loads(text))
+    return json.dumps(file)
+
+
+def _list_entries(file: Any) -> Iterator[tuple[str, Any]]:
+    """List Traefik's services and middlewares, by their names without an interim suffix."""
+    for section in ("services", "middlewares"):
+        for name, entry in file.get("http", {}).get(section, {}).items():
+            yield name.partition("+")[0], entry

@@ -26,8 +26,6 @@ BACKEND_PORT = "backend port"
 _VARIABLE = "variable "
 _CONFIG = "config "
 _COMMANDS = {"Command": "entrypoint", "Args": "command", "Healthcheck": "health check"}
-STARTUP_PARTS = (_VARIABLE, _CONFIG, "entrypoint", "command")
-"""The prefixes of the parts that configure a container's process."""
 RESTORED_FIELDS = (*_COMMANDS, "Env", "Configs", "Image")
 """The fields of a ContainerSpec that a rollback changes."""
 _OTHER_PARTS = {
@@ -114,7 +112,7 @@ class Version:
         changed = [
             part for part in parts if self.hashes.get(part) != other.hashes.get(part)
         ]
-        if routing.match_ports(self.backend_ports.split(), other.backend_ports.split()):
+        if routing.match_ports(self.backend_ports, other.backend_ports):
             changed.append(BACKEND_PORT)
         return changed
 
@@ -167,7 +165,7 @@ def make_version(
     Values that `secret_parts` names are not stored. The image's `source` is left empty.
     """
     spec = _normalize(spec)
-    parts = _normalize(_split(spec, configs))
+    parts = _normalize(split(spec, configs))
     restorable = {}
     for part, value in parts.items():
         is_external = part.startswith(_CONFIG) and "content" not in value
@@ -191,7 +189,7 @@ def list_secret_parts(
     is_secret: Callable[[Any], bool],
 ) -> set[str]:
     """List the commands, variables and configs of a ServiceSpec that contain a secret."""
-    parts = _split(spec, configs)
+    parts = split(spec, configs)
     return {part for part in parts if values.contains(parts[part], is_secret)}
 
 
@@ -211,7 +209,7 @@ def make_hash(value: Any) -> str:
 def list_contents(parts: Parts) -> list[Mapping[str, Any]]:
     """List the contents of the swarm configs among the values that a rollback restores."""
     configs = [parts[part] for part in parts if part.startswith(_CONFIG)]
-    return [config["content"] for config in configs if config]
+    return [config["content"] for config in configs if config and "content" in config]
 
 
 def replace_parts(
@@ -262,7 +260,7 @@ def make_digest_variable(image: str) -> str:
     return f"IMAGE_DIGEST={image.partition('@')[2]}"
 
 
-def _split(spec: ApiObject, configs: Configs) -> dict[str, Any]:
+def split(spec: ApiObject, configs: Configs) -> dict[str, Any]:
     """Return a ServiceSpec's commands, variables and configs, by names such as `variable DEBUG`."""
     service = Service(spec)
     parts = {

@@ -3,6 +3,7 @@
 import dataclasses
 import itertools
 import json
+import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -14,6 +15,8 @@ _Place = tuple[str, str]
 
 # `rules.read` writes a rule on one line, so the added conditions can be told apart later.
 _AND = " &&\n"
+_HOST = re.compile(r"Host\([^)]*\)")
+_ANY = "PathPrefix(`/`)"
 _DENY = {"ipAllowList": {"sourceRange": ["255.255.255.255/32"]}}
 
 
@@ -27,6 +30,7 @@ class Route:
     options: _Object
     steps: Sequence[_Object] = dataclasses.field(repr=False)
     backend: _Object | str
+    backend_name: str
 
     @property
     def priority(self) -> int:
@@ -47,9 +51,14 @@ class Route:
         return _list_places(self.conditions)
 
     @property
+    def hosts(self) -> set[str]:
+        """The host names of its places."""
+        return {host for host, _ in self.places}
+
+    @property
     def services(self) -> set[str]:
         """The hosts that it sends requests to, which are usually services of the swarm."""
-        return set(routing.index_ports(json.dumps(self.backend))) or {""}
+        return routing.list_services(json.dumps(self.backend)) or {""}
 
 
 def read(http: _Object) -> list[Route]:
@@ -73,7 +82,10 @@ def read(http: _Object) -> list[Route]:
         rule = router["rule"]
         conditions = rule[1:-1].split(f"){_AND}(") if _AND in rule else [rule]
         name = name.partition("+")[0]
-        found.append(Route(name, conditions, options, steps, get_backend(router)))
+        service = router["service"].partition("+")[0]
+        found.append(
+            Route(name, conditions, options, steps, get_backend(router), service)
+        )
     return sorted(found, key=lambda route: (-route.priority, route.conditions))
 
 
@@ -86,10 +98,10 @@ def write(routes: Sequence[Route]) -> dict[str, Any]:
         http[section][name] = entry
         return name
 
-    def add_backend(backend: _Object | str) -> str:
+    def add_backend(backend: _Object | str, name: str = labels.OWN_PREFIX) -> str:
         if isinstance(backend, str):
             return backend
-        return add("services", {"loadBalancer": backend})
+        return add("services", {"loadBalancer": backend}, name)
 
     def add_step(step: _Object) -> str:
         if errors := step.get("errors"):
@@ -102,18 +114,22 @@ def write(routes: Sequence[Route]) -> dict[str, Any]:
             **route.options,
             "rule": f"({rule})" if _AND in rule else rule,
             "middlewares": list(map(add_step, route.steps)),
-            "service": add_backend(route.backend),
+            "service": add_backend(route.backend, route.backend_name),
         }
         add("routers", router, route.name)
     return http
 
 
 def combine(
-    live: Sequence[Route], declared: Sequence[Route], waiting: Collection[str]
+    live: Sequence[Route],
+    declared: Sequence[Route],
+    waiting: Collection[str],
+    unreachable: Collection[str] = (),
 ) -> list[Route]:
     """Return the live routes of the `waiting` services, and the declared routes of the others.
 
     Every request also passes the access-control middlewares that the declared routes give it.
+    However, a live `forwardAuth` stays if its successor asks an `unreachable` service.
     """
     due = [route for route in declared if route.services.isdisjoint(waiting)]
     replaced = {route.name for route in due}
@@ -125,7 +141,12 @@ def combine(
         and (route.name in postponed or not route.services.isdisjoint(waiting))
     ]
     routes = kept + due
-    return [part for route in routes for part in _protect(route, routes, declared)]
+    usable = [_drop_steps(route, unreachable) for route in declared]
+    parts = []
+    for route in routes:
+        has_login = "forwardAuth" in _list_kinds(route.steps)
+        parts += _protect(route, routes, usable if has_login else declared)
+    return parts
 
 
 def list_exposed(live: Sequence[Route], declared: Sequence[Route]) -> set[str]:
@@ -134,7 +155,7 @@ def list_exposed(live: Sequence[Route], declared: Sequence[Route]) -> set[str]:
     for place in set().union(*(route.places for route in (*live, *declared))):
         old = _find_route(live, place)
         new = _find_route(declared, place)
-        if old and new and _list_kinds(old.guards) - _list_kinds(new.guards):
+        if old and new and _list_protection(old) - _list_protection(new):
             exposed |= new.services
     return exposed
 
@@ -149,7 +170,8 @@ def _protect(
     above = {one.conditions[0] for one in rivals if one.priority > route.priority}
     rest = list(route.conditions)
     parts = []
-    for other in _list_rivals(route, declared):
+    others = _list_rivals(route, declared)
+    for other in others + _list_moved(route, rivals, others):
         (rule,) = other.conditions
         if rule in rest:
             parts.append(_add_guards(route, rest, other.guards))
@@ -173,6 +195,22 @@ def _list_rivals(route: Route, others: Sequence[Route]) -> list[Route]:
     ]
 
 
+def _list_moved(
+    route: Route, live: Sequence[Route], declared: Sequence[Route]
+) -> list[Route]:
+    """List the declared routes at a route's new host names, as if they matched any host name."""
+    own = [one for one in declared if one.services == route.services]
+    known = {one.name for one in live}
+    named = [one for one in own if one.name == route.name]
+    successors = named or [one for one in own if one.name not in known]
+    hosts = {host for one in successors for host in one.hosts} - route.hosts
+    return [
+        dataclasses.replace(one, conditions=[_HOST.sub(_ANY, one.conditions[0])])
+        for one in own
+        if one.hosts & hosts
+    ]
+
+
 def _guard_dropped(route: Route, declared: Sequence[Route]) -> list[_Object]:
     """Return the protection for the requests that the declared routes no longer serve."""
     rule = route.conditions[0]
@@ -193,6 +231,22 @@ def _add_guards(
     logins = {kind for kind in _list_kinds(added) if kind.endswith("Auth")}
     kept = [step for step in route.steps if step in guards or logins.isdisjoint(step)]
     return dataclasses.replace(route, conditions=conditions, steps=added + kept)
+
+
+def _drop_steps(route: Route, services: Collection[str]) -> Route:
+    """Return a route without the middlewares that ask any of the given services."""
+    steps = [
+        step
+        for step in route.steps
+        if routing.list_services(json.dumps(step)).isdisjoint(services)
+    ]
+    return dataclasses.replace(route, steps=steps)
+
+
+def _list_protection(route: Route) -> set[str]:
+    """List a route's kinds of protection. A condition on the client counts as an allow list."""
+    kinds = _list_kinds(route.guards)
+    return kinds | {"ipAllowList"} if "ClientIP(" in route.conditions[0] else kinds
 
 
 def _list_kinds(steps: Sequence[_Object]) -> set[str]:

@@ -280,7 +280,7 @@ def join_proxies(
     to another application's service. Each gets a label with the ports that routes lead to.
     """
     target = f"net:{sites.NETWORK}"
-    ports = routing.index_ports(json.dumps(routes.http))
+    ports = routing.index_ports(json.dumps({"http": routes.http}))
     for model in models.values():
         for spec in model.services.values():
             service = Service(spec)
@@ -288,7 +288,7 @@ def join_proxies(
             if service.name in routes.services and target not in targets:
                 networks = [*service.networks, {"Target": target}]
                 spec.update(service.copy_with("Networks", networks))
-            label = " ".join(ports.get(service.name, ()))
+            label = ports.get(service.name, "")
             spec.update(versions.replace_backend_ports(spec, label))
 
 

@@ -584,7 +584,7 @@ class ComposeStack(pulumi.ComponentResource):
         )
         is_held: pulumi.Output[bool] = pulumi.Output.from_input(decision.is_held)
         if reported := hold or update.record.holds.get(spec["Name"]):
-            subject = (self, update.record, view, reported)
+            subject = (self, update, view, reported)
             is_held.apply(functools.partial(held_services.report, *subject))
         self.images[service] = pulumi.Output.from_input(container["Image"])
         if wanted.is_private and versions.PINNED_DIGEST in view.environment:

@@ -9,7 +9,12 @@ import pulumi
 from azure_swarm import compose
 from azure_swarm.components import inputs
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import env_values, release_record, service_images
+from azure_swarm.components.swarm import (
+    env_values,
+    kept_code,
+    release_record,
+    service_images,
+)
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import ApiObject, Service, one_off_jobs
 from azure_swarm.releases import holds, record, versions
@@ -55,10 +60,6 @@ def decide(
     held = holds.decide(
         update.record, list(candidates.values()), keeps_images=update.keeps_images
     )
-    parts = {
-        key: held[one.name].list_parts(one.version) if one.name in held else {}
-        for key, one in candidates.items()
-    }
     is_held: dict[str, pulumi.Input[bool]] = {
         key: one.name in held for key, one in candidates.items()
     }
@@ -73,15 +74,19 @@ def decide(
     decisions = {}
     for key, one in candidates.items():
         hold = held.get(one.name)
-        if not hold and _keeps_code(update, one):
+        parts: versions.Parts = {}
+        if hold and not _keeps_rejected(one, hold, images.find_kept(key)):
+            parts = hold.list_parts(one.version)
+        elif kept_code.is_kept(update, one):
             update.with_earlier_code.add(one.name)
-            parts[key] = _keep_port(update.record, one)
+            parts = kept_code.keep_ports(model, update, one)
+        update.kept_ports[one.name] = parts.get(versions.BACKEND_PORT, "")
         is_suspended = is_held[key] if hold and hold.is_suspended else False
         if update.keeps_images and _is_idle_job(one):
             # Its rollback may be lifted, but it still has the older image.
             is_suspended = True
         decisions[key] = Decision(
-            wanted[key], secret_parts[key], hold, parts[key], is_held[key], is_suspended
+            wanted[key], secret_parts[key], hold, parts, is_held[key], is_suspended
         )
     return decisions
 
@@ -93,9 +98,7 @@ def _follow_tags(
 ) -> dict[str, pulumi.Output[bool]]:
     """Return whether each hold lasts, for those that a moved tag may end."""
     # Restored values are declared before any tag is resolved, so a moved tag cannot end them.
-    fixed = [
-        one for one in groups if any(hold.restores_values for hold in one.values())
-    ]
+    fixed = list(filter(_restores_values, groups))
     if any(map(holds.is_incidental, fixed)):
         return {}
     lasting = {
@@ -109,6 +112,16 @@ def _follow_tags(
         for group in filter(holds.is_incidental, groups):
             lasting |= dict.fromkeys(group, has_no_fix)
     return lasting
+
+
+def _restores_values(group: holds.Holds) -> bool:
+    return any(hold.restores_values for hold in group.values())
+
+
+def _keeps_rejected(service: holds.Candidate, hold: record.Hold, kept: str) -> bool:
+    """True if a failed rollback has left an image that the restored values may not suit."""
+    is_restored = not kept or versions.is_same_image(kept, hold.target.image)
+    return not (is_restored or service.spec.is_job or hold.is_suspended)
 
 
 def _is_idle_job(service: holds.Candidate) -> bool:
@@ -149,7 +162,7 @@ def _refuse_skipped_jobs(
 
 def report(
     stack: pulumi.Resource,
-    stored: record.Record,
+    update: release_record.Update,
     spec: Service,
     hold: record.Hold,
     is_held: bool,
@@ -161,12 +174,18 @@ def report(
         reason = f"because its {cause} has changed"
         pulumi.warn(f"The rollback of service '{name}' ends, {reason}.", stack)
         return
+    if name in update.with_earlier_code:
+        pulumi.warn(
+            f"Service '{name}' keeps its image, so its rollback is unfinished.", stack
+        )
+        return
     state = f"stays rolled back to release {hold.release}"
     if hold.is_suspended and not spec.is_on_every_node:
         state = "is rolled back, and does not run"
     end = "the next promotion" if hold.is_retriable else "its source changes"
     pulumi.warn(
-        f"Service '{name}' {state} until {end}. {_advise(stored, name, hold)}", stack
+        f"Service '{name}' {state} until {end}. {_advise(update.record, name, hold)}",
+        stack,
     )
 
 
@@ -183,32 +202,6 @@ def _advise(stored: record.Record, name: str, hold: record.Hold) -> str:
     owner = name if name in stored.holds else owners[0]
     command = commands.make("rollback", LIFT=True, SERVICE=owner)
     return f"To deploy it anyway, first run '{command}'."
-
-
-def _keeps_code(update: release_record.Update, service: holds.Candidate) -> bool:
-    """True if a service keeps an image that may be older than its compose file."""
-    working = update.record.list_working(service.name)
-    if not working or update.request.promotion:
-        return False
-    is_promoted = service.is_built and update.record.promotion is not None
-    is_unchanged = working[0].has_source(service.version.source)
-    return update.keeps_images or (is_promoted and is_unchanged)
-
-
-def _keep_port(stored: record.Record, service: holds.Candidate) -> versions.Parts:
-    """Return the deployed backend port, unless a new command, variable or config may move it."""
-    deployed = Service(next(iter(present.list_specs(service.name)), None))
-    working, *_ = stored.list_working(service.name)
-    working = dataclasses.replace(working, backend_ports=deployed.backend_ports)
-    changes = working.list_changes(service.version)
-    is_configured = any(part.startswith(versions.STARTUP_PARTS) for part in changes)
-    if is_configured or versions.BACKEND_PORT not in changes:
-        return {}
-    pulumi.warn(
-        f"Service '{service.name}' keeps its backend port {working.backend_ports} until the "
-        "next release or promotion, because it keeps its image."
-    )
-    return {versions.BACKEND_PORT: working.backend_ports}
 
 
 def _list_secret_parts(spec: ApiObject, update: release_record.Update) -> set[str]:

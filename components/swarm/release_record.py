@@ -68,6 +68,10 @@ class Update:
     """Resolves when Pulumi has received the new record; None in a preview."""
     with_earlier_code: set[str] = dataclasses.field(default_factory=set)
     """The services that keep their running or promoted image, whatever the checkout has."""
+    kept_ports: dict[str, str] = dataclasses.field(default_factory=dict)
+    """The backend ports that replace those of the compose files, by service."""
+    routes: str = dataclasses.field(default="", repr=False)
+    """The routes of the last update in which every routed service succeeded, if any."""
     checked_commits: set[str] = dataclasses.field(default_factory=set)
     is_outdated: bool = False
     """Whether the user was warned that the project's checkout is missing a deployed commit."""

@@ -139,6 +139,38 @@ def test_plain_pulumi_keeps_the_images_of_a_killed_promotion(fast_lab):
     assert team.migrations == ["v1", "v1", "v2", "v2"]
 
 
+@pytest.mark.parametrize("outcome", ["complete", long("failed")])
+def test_a_held_job_finishes_its_first_attempt_before_it_is_suspended(
+    fast_lab, outcome
+):
+    team = Team(fast_lab)
+    team.release("v1")
+    team.commit("v2")
+    kill_migration(team)
+    team.ada.pulumi(CANCEL)
+    team.ada.must("rollback --yes")
+    tasks = fast_lab.machines["dev"].swarm.objects.tasks
+    (task,) = map(tasks.get, fast_lab.tasks("notes_migrate"))
+    poll = convergence.poll_service
+    states = []
+
+    async def end_at_third_poll(client, service_id):
+        if service_id == task["ServiceID"]:
+            states.append((task["DesiredState"], task["Status"]["State"]))
+            if len(states) == 3:
+                if outcome == "failed":
+                    tasks["retry"] = copy.deepcopy(task) | {"ID": "retry"}
+                task["Status"]["State"] = outcome
+        return await poll(client, service_id)
+
+    with mock.patch.object(convergence, "poll_service", end_at_third_poll):
+        assert team.ada.pulumi(PLAIN_UP).code == 0
+
+    assert states[:3] == [("complete", "running")] * 3
+    assert not fast_lab.tasks("notes_migrate")
+    assert team.migrations == ["v1", "v2"]
+
+
 def test_a_failed_job_keeps_its_last_successful_image_even_if_that_is_unrecorded(
     fast_lab,
 ):

@@ -6,7 +6,7 @@ import pytest
 
 from azure_swarm.releases import versions
 from tests.doubles import memory_tasks
-from tests.team import proxy
+from tests.team import outages, proxy
 from tests.team.lab import FAST
 
 _URL = "https://web.acme.com"
@@ -69,7 +69,7 @@ def any_lab(request):
     return request.getfixturevalue(request.param)
 
 
-def test_routes_follow_their_service_although_another_service_fails(any_lab):
+def test_a_failure_elsewhere_moves_the_port_and_removes_no_protection(any_lab):
     ada = start(any_lab, private="/a")
     seen = watch_starts(any_lab)
     commit(ada, "v2", wiki="broken", port=81, private="/b")
@@ -79,7 +79,7 @@ def test_routes_follow_their_service_although_another_service_fails(any_lab):
     assert failed.code != 0
     assert "MARKER" not in failed.text
     assert seen == [["/a", "/b"]]
-    assert list_private(any_lab) == ["/b"]
+    assert list_private(any_lab) == ["/a", "/b"]
     assert proxy.request(any_lab, _URL) == ("notes_web:81", set())
 
     # Pulumi's state still has the routes of v1.
@@ -109,6 +109,7 @@ def test_a_rollback_restores_the_port_and_keeps_the_protection(any_lab):
 
     assert held.code == 0
     assert "'notes_web' keeps its routes" in held.text
+    assert "update of all applications" in held.text
     assert proxy.request(any_lab, f"{_URL}/a") == ("notes_web:80", _LOGIN)
 
 
@@ -192,14 +193,26 @@ def test_a_service_that_a_failed_migration_skipped_is_held_with_its_port(fast_la
     assert proxy.request(fast_lab, _URL) == ("notes_web:80", set())
 
 
-@pytest.mark.long
-def test_kept_images_keep_their_port_unless_a_variable_changes_too(fast_lab):
-    ada = start(fast_lab, private="/a")
-    commit(ada, "v2", port=81)
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"environment": {"PORT": "${PORT}"}},
+        pytest.param({"command": "serve --bind :81"}, marks=pytest.mark.long),
+        pytest.param({"volumes": ["./web.conf:/web.conf:ro"]}, marks=pytest.mark.long),
+    ],
+)
+def test_a_kept_image_keeps_even_an_unrecorded_port_until_it_is_configured(
+    fast_lab, keys
+):
+    with mock.patch.object(versions, "replace_backend_ports", lambda spec, _: spec):
+        ada = start(fast_lab, private="/a")
+    ada.must("pulumi config set variables.PORT 81 --path --secret")
+    ada.write("web.conf", "listen\t81;")
+    ada.compose({"web": site("web", port=81) | {"environment": {"KEY": "a81b"}}})
 
     ada.must("up --keep-images --yes")
     kept = proxy.request(fast_lab, f"{_URL}/a")
-    ada.compose({"web": site("web", port=81) | {"environment": {"PORT": "81"}}})
+    ada.compose({"web": site("web", port=81) | keys})
     ada.must("up --keep-images --yes")
 
     assert kept == ("notes_web:80", _LOGIN)
@@ -218,11 +231,12 @@ def test_a_new_port_and_less_protection_wait_for_the_promotion(fast_lab):
     commit(ada, "v2", port=81)
     ada.must("up -s test --yes")
 
-    ada.must("up -s prod --yes")
+    advice = ada.must("up -s prod --yes").text
     kept = proxy.request(fast_lab, f"{_URL}/a", "prod")
     ada.must("promote --from test -s prod --yes")
 
     assert kept == ("notes_web:80", _LOGIN)
+    assert "To change both, run 'azure-swarm promote" in advice
     assert proxy.request(fast_lab, f"{_URL}/a", "prod") == ("notes_web:81", set())
 
 
@@ -242,3 +256,102 @@ def test_an_unrecorded_port_changes_no_service_and_a_rollback_warns_of_it(fast_l
     assert "release 1 has no record of the backend port of notes_web" in rollback.text
     assert fast_lab.running()["web"] == "v1"
     assert proxy.request(fast_lab, _URL) == ("notes_web:80", set())
+
+
+@pytest.mark.long
+def test_the_rollback_of_a_failed_update_finds_the_old_routes(any_lab):
+    ada = start(any_lab, private="/a")
+    commit(ada, "v2", wiki="broken", port=81, host="new")
+    assert ada.run("up --yes").code != 0
+
+    ada.must("rollback --yes")
+
+    assert proxy.request(any_lab, f"{_URL}/a") == ("notes_web:80", _LOGIN)
+    assert "MARKER" not in ada.pulumi("stack export -s dev").text
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("name", "port"), [("web", 80), ("renamed", 8080)])
+def test_a_rollback_restores_one_of_two_ports_by_name_or_warns(fast_lab, name, port):
+    ada = start(fast_lab)
+    labels = site(name, 8080, host="web")["labels"] | site("api", 9000)["labels"]
+    labels |= {f"traefik.http.routers.{one}.service": one for one in (name, "api")}
+    ada.compose({"web": site("web") | {"labels": labels}})
+    released = ada.release("v2")
+
+    rollback = ada.must("rollback web --yes")
+    ada.must("up --yes")
+
+    assert "from 80 to 8080 and 9000" in released.text
+    assert ("responds with 502" in rollback.text) == (port != 80)
+    assert proxy.request(fast_lab, _URL)[0] == f"notes_web:{port}"
+    assert proxy.request(fast_lab, "https://api.acme.com")[0] == "notes_web:9000"
+
+
+def test_a_rollback_that_cannot_move_its_route_leaves_code_and_port(fast_lab):
+    ada = start(fast_lab)
+    commit(ada, "v2", port=81)
+    ada.pulumi(_PLAIN_UP)
+    fast_lab.fails = lambda container: "sites_interim" in str(container)
+
+    assert ada.run("rollback --yes").code != 0
+    restored = proxy.request(fast_lab, _URL)
+    fast_lab.fails = lambda container: False
+    kept = ada.must("up --keep-images --yes")
+
+    assert "its rollback is unfinished" in kept.text
+    assert fast_lab.running()["web"] == "v2"
+    assert restored == proxy.request(fast_lab, _URL) == ("notes_web:81", set())
+
+
+@pytest.mark.long
+def test_a_route_that_waited_for_a_lost_host_does_not_apply_later(
+    fast_lab, monkeypatch
+):
+    ada = start(fast_lab)
+    ada.set("dev", managers="3")
+    commit(ada, "v2", port=81)
+    ada.must("up --yes")
+    hosts = outages.Outages(fast_lab, monkeypatch)
+    hosts.delete(hosts.find_disk_host())
+    assert ada.run("rollback --yes").code != 0
+
+    ada.must("recover --yes")
+    recovered = fast_lab.running()["web"], proxy.request(fast_lab, _URL)[0]
+    ada.must("refresh --yes")
+    ada.must("up --yes")
+
+    assert recovered == ("v2", "notes_web:81")
+    assert fast_lab.running()["web"] == "v1"
+    assert proxy.request(fast_lab, _URL)[0] == "notes_web:80"
+
+
+def commit_login(ada, name, version):
+    web = site("web")
+    web["labels"] |= {
+        "traefik.http.routers.web.middlewares": "sso",
+        "traefik.http.middlewares.sso.forwardauth.address": f"http://{name}/",
+    }
+    ada.compose({"web": web, name: {"build": name, "deploy": FAST}})
+    ada.code(version, name)
+    ada.commit()
+
+
+@pytest.mark.long
+def test_a_first_forwardauth_is_announced_and_outlasts_a_failed_successor(fast_lab):
+    ada = start(fast_lab)
+    commit_login(ada, "auth", "v1")
+    first = ada.must("preview")
+    ada.must("up --yes")
+    commit_login(ada, "login", "broken")
+
+    failures = [ada.run("up --yes"), ada.pulumi(_PLAIN_UP)]
+    _, kept = proxy.follow(proxy.read_file(fast_lab)["http"], _URL)
+    commit_login(ada, "login", "v1")
+    ada.must("up --yes")
+
+    assert "forwardauth to 'notes_auth' are down" in first.text
+    assert all(one.code and "are down" not in one.text for one in failures)
+    assert "notes_auth" in str(kept)
+    assert "notes_login" not in str(kept)
+    assert "notes_auth" not in str(proxy.read_file(fast_lab))

@@ -4,6 +4,7 @@ import json
 
 from azure_swarm import operate
 from azure_swarm.cli import declarations
+from azure_swarm.engine_api import routing
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import (
     history,
@@ -119,13 +120,16 @@ def _describe_routes(stack: Stack, plan: rollback_plans.Plan) -> list[str]:
     routed = {site["service"] for site in stack.outputs.get("sites", ())}
     lines = []
     for name, step in plan.steps.items():
+        ports = routing.list_numbers(step.release.services[name].backend_ports)
+        is_reached = ports & routing.list_numbers(step.running.backend_ports)
         if versions.BACKEND_PORT in step.parts:
             lines.append(f"The site of {name} is down while its port changes.")
-        elif name in routed and not step.release.services[name].backend_ports:
+        elif name in routed and not is_reached:
             lines.append(
                 f"Warning: release {step.release.number} has no record of the backend port "
-                f"of {name}. If that port has changed, the site responds with 502 until you "
-                f"restore it in the compose file and run '{stack.hints.make('up')}'."
+                f"of {name} for its current routes. If that port has changed, the site "
+                "responds with 502 until you restore it in the compose file and run "
+                f"'{stack.hints.make('up')}'."
             )
     if routed & plan.steps.keys():
         lines.append("Sites keep their current host names, paths and access control.")

@@ -77,11 +77,16 @@ def _explain_port_change(step: events.Step) -> str:
     new = Service(step.new.get("spec"))
     # A service of 0.3.0 has only Traefik's own labels.
     labels = {**old.container.get("Labels", {}), **old.labels}
-    written = {labels[key] for key in labels if key.lower().endswith(".server.port")}
-    before = old.backend_ports.split() or sorted(written)
-    moved = routing.match_ports(before, new.backend_ports.split())
-    ports = " and ".join(f"from {port} to {moved[port]}" for port in moved)
-    return f"Its site is down while its port changes {ports}." if moved else ""
+    written = [
+        f"={labels[key]}" for key in labels if key.lower().endswith(".server.port")
+    ]
+    before = routing.list_numbers(old.backend_ports or " ".join(written))
+    after = routing.list_numbers(new.backend_ports)
+    is_replaced = before - after and after - before
+    if not (is_replaced or routing.match_ports(old.backend_ports, new.backend_ports)):
+        return ""
+    change = " to ".join(" and ".join(sorted(ports)) for ports in (before, after))
+    return f"Its site is down while its port changes from {change}."
 
 
 def _list_moved_ports(steps: _Steps) -> list[str]:

@@ -85,7 +85,7 @@ class Sites(pulumi.ComponentResource):
         public = dict(args["model"].networks["public"])
         public_args: sdk.NetworkArgs = {"name": public.pop("Name"), "spec": public}
         network = sdk.Network(f"{name}_public", public_args, on_swarm)
-        self.change = route_changes.RouteChange(cluster, args["model"])
+        self.change = route_changes.RouteChange(name, cluster, args["model"])
         # Every routed service needs this ID, so no new code starts before its protection.
         self.networks = {sites.NETWORK: network.network_id.apply(self.change.protect)}
 

@@ -9,10 +9,12 @@ from typing import Any
 import pulumi
 
 from azure_swarm import compose, failures
+from azure_swarm.components import last_update
 from azure_swarm.components.host import present
 from azure_swarm.components.swarm import secret_values, swarm_cluster
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import routing
+from azure_swarm.providers.swarm import sdk
 from azure_swarm.sites import transition
 
 
@@ -20,26 +22,43 @@ class RouteChange:
     """The way from the live routes to the declared routes. A first deployment has no steps."""
 
     def __init__(
-        self, cluster: swarm_cluster.SwarmCluster, model: compose.StackSpec
+        self, name: str, cluster: swarm_cluster.SwarmCluster, model: compose.StackSpec
     ) -> None:
         self._cluster = cluster
         self._model = model
         self._is_deployed = bool(present.list_specs(routing.SERVICE))
+        config = last_update.find(sdk.Config.token, f"{name}_sites")
+        self._recorded = base64.b64decode(config.get("data", "")).decode()
+        cluster.update.routes = self._recorded
         data = secret_values.fill_data(model.configs["sites"]["Data"], model.outputs)
         encoded: pulumi.Output[str] = pulumi.Output.from_input(data)
         self._declared = encoded.apply(lambda text: base64.b64decode(text).decode())
 
     async def protect(self, network_id: str) -> str:
         """Add the declared protection, and then return the ID that routed services wait for."""
-        if not self._is_deployed or pulumi.runtime.is_dry_run():
+        declared = await self._declared.future() if self._is_deployed else None
+        if not declared:
             return network_id
         if self._cluster.disk:
             # The service with the routes stops while the data disk moves.
             await failures.list_succeeded([self._cluster.disk])
-        declared = await self._declared.future()
-        live, _ = await self._read()
-        if live and declared and live != declared:
-            await self._publish(live, declared, ready=())
+        is_preview = pulumi.runtime.is_dry_run()
+        live = self._recorded if is_preview else await self._read()
+        if live in ("", declared):
+            return network_id
+
+        # A service joins the proxies' network with its update. External hosts have a domain.
+        added = routing.list_services(declared) - routing.list_services(self._recorded)
+        unreachable = {name for name in added if "." not in name}
+        waiting = {"", *routing.list_services(live + declared)}
+        routes = _combine(live, declared, waiting, unreachable)
+        for name in sorted(unreachable & routing.list_services(routes)):
+            pulumi.warn(
+                f"The routes that get a forwardauth to '{name}' are down until that "
+                "service has been deployed on the proxies' network."
+            )
+        if not is_preview:
+            await self._invoke("writeRoutes", {"routes": pulumi.Output.secret(routes)})
         return network_id
 
     def finish(self, services: Mapping[str, pulumi.Resource]) -> compose.StackSpec:
@@ -60,47 +79,33 @@ class RouteChange:
         self, declared: str, services: Mapping[str, pulumi.Resource]
     ) -> str:
         succeeded = await failures.list_succeeded(list(services.values()))
-        failed = {name for name in services if services[name] not in succeeded}
+        if any(service not in succeeded for service in services.values()):
+            # Pulumi skips the proxies, so a rollback finds the old routes and their protection.
+            return self._recorded or declared
         update = self._cluster.update
+        declared = routing.move_ports(declared, update.kept_ports)
         held = {
             name
-            for name in services.keys() & update.services.keys() - failed
+            for name in services.keys() & update.services.keys()
             if name in update.with_earlier_code
             or await update.services[name].is_held.future()
         }
-        if not succeeded or not (failed or held):
-            return declared
-        live, ports = await self._read()
-        if not live:
+        if not held or not (live := await self._read()):
             return declared
 
-        declared = routing.move_ports(
-            declared, {one: ports.get(one, ()) for one in held}
-        )
         exposed = held & transition.list_exposed(_parse(live), _parse(declared))
         for name in sorted(exposed):
             pulumi.warn(
-                f"Service '{name}' keeps its routes until its next release or promotion, "
-                "because the new routes would remove access control from its current code."
+                f"Service '{name}' keeps its routes, because the new routes would remove "
+                "access control from its current code. They change with the first update "
+                "of all applications in which it has its new code."
             )
-        if failed:
-            # Pulumi skips the proxies, because they depend on every routed service.
-            await self._publish(live, declared, services.keys() - failed - exposed)
-        elif exposed:
-            return _combine(live, declared, exposed)
-        return declared
+        return _combine(live, declared, exposed) if exposed else declared
 
-    async def _read(self) -> tuple[str, Mapping[str, list[str]]]:
-        found = await self._invoke(
-            "readRoutes", {"preview": pulumi.runtime.is_dry_run()}
-        )
-        return found.get("routes", ""), found.get("ports", {})
-
-    async def _publish(self, live: str, declared: str, ready: Collection[str]) -> None:
-        """Give the `ready` services their new routes, and all others their new protection."""
-        waiting = {"", *routing.index_ports(live + declared)}.difference(ready)
-        routes = pulumi.Output.secret(_combine(live, declared, waiting))
-        await self._invoke("writeRoutes", {"routes": routes})
+    async def _read(self) -> str:
+        args = {"preview": pulumi.runtime.is_dry_run()}
+        found = await self._invoke("readRoutes", args)
+        return str(found.get("routes", ""))
 
     async def _invoke(self, function: str, args: pulumi.Inputs) -> Mapping[str, Any]:
         options = pulumi.InvokeOptions(provider=self._cluster.provider)
@@ -117,18 +122,23 @@ def _parse(text: str) -> list[transition.Route]:
     return transition.read(json.loads(text)["http"])
 
 
-def _combine(live: str, declared: str, waiting: Collection[str]) -> str:
+def _combine(
+    live: str,
+    declared: str,
+    waiting: Collection[str],
+    unreachable: Collection[str] = (),
+) -> str:
     """Return the file of routes in which the `waiting` services keep their live routes."""
     ports = routing.index_ports(live)
     declared = routing.move_ports(
-        declared, {one: ports.get(one, ()) for one in waiting}
+        declared, {one: ports.get(one, "") for one in waiting}
     )
-    routes = transition.combine(_parse(live), _parse(declared), waiting)
+    routes = transition.combine(_parse(live), _parse(declared), waiting, unreachable)
     http = transition.write(routes)
     # The proxies' own routes have no service, and change together with the proxies.
     file = json.loads(live if "" in waiting else declared)
     if "" in waiting and http == transition.write(_parse(live)):
         return live
-    hosts = {host for route in routes for host, _ in route.places}
+    hosts = {host for route in routes for host in route.hosts}
     names = hosts & {*json.loads(live)["names"], *json.loads(declared)["names"]}
     return json.dumps(file | {"http": http, "names": sorted(names)}, sort_keys=True)

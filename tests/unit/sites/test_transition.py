@@ -1,8 +1,11 @@
 """While a service may run either version, a request passes the access control of both."""
 
+import json
+
 import pytest
 
 from azure_swarm import sites
+from azure_swarm.engine_api import routing
 from azure_swarm.sites import transition
 from tests.team import proxy
 from tests.unit.sites import cases
@@ -14,6 +17,8 @@ _MIDDLEWARES = {
     "middlewares.office.ipallowlist.sourcerange": "198.51.100.0/24",
     "middlewares.all.ipallowlist.sourcerange": "0.0.0.0/0",
     "middlewares.both.chain.middlewares": "office,staff",
+    "middlewares.auth.forwardauth.address": "http://auth.acme.com/",
+    "middlewares.login.forwardauth.address": "http://login.acme.com/",
 }
 _STAFF = {"basicAuth": {"users": ["ann:hash"]}}
 _OWNERS = {"basicAuth": {"users": ["bob:hash"]}}
@@ -45,6 +50,8 @@ def routes(tmp_path):
 
 _BLOCKED = path("/a") | {"routers.part.service": "noop@internal"}
 _TWO_HOSTS = f"({_HOST} || Host(`www.acme.com`))"
+_NEW_HOST = "Host(`new.acme.com`)"
+_IN_OFFICE = site(rule=f"{_HOST} && ClientIP(`198.51.100.0/24`)")
 # The old labels, the new labels, and the middlewares of /a and /b in between.
 _CHANGES = {
     "new router": ({}, path("/a", "staff"), [_STAFF], []),
@@ -66,6 +73,18 @@ _CHANGES = {
         [_STAFF],
     ),
     "moved host": ({}, site("staff", "Host(`new.acme.com`)"), [_STAFF], [_STAFF]),
+    "moved host and router": (
+        {},
+        site(rule=None) | path("/", "staff", _NEW_HOST),
+        [_STAFF],
+        [_STAFF],
+    ),
+    "moved host and new router": (
+        {},
+        site(rule=_NEW_HOST) | path("/a", "staff", _NEW_HOST),
+        [_STAFF],
+        [],
+    ),
     "excluded path": ({}, site(rule=f"{_HOST} && !PathPrefix(`/a`)"), [_NOBODY], []),
     "blocked path": ({}, _BLOCKED, [_NOBODY], []),
 }
@@ -87,6 +106,11 @@ def test_protection_is_added_once_and_not_removed(routes, old, new, a, b):
         (path("/a", "staff"), path("/a", "staff")),
         (path("/a", "staff"), {}),
         (site("staff"), site("staff") | path("/a")),
+        ({}, site(rule=None) | path("/", host=_NEW_HOST)),
+        (
+            path("/", "staff", _NEW_HOST),
+            site(rule=None) | path("/", "staff", _NEW_HOST),
+        ),
         ({}, site(rule="Host(`new.acme.com`)")),
         ({}, path("/a", "staff", "Host(`new.acme.com`)")),
     ],
@@ -101,6 +125,8 @@ def test_other_changes_wait_for_the_service(routes, old, new):
         (path("/a", "staff"), {}, {"shop_web"}),
         (site("staff"), site("staff") | path("/a"), {"shop_web"}),
         (site("staff"), site("owners"), set()),
+        (_IN_OFFICE, {}, {"shop_web"}),
+        (_IN_OFFICE, site("office"), set()),
         (
             path("/a", "staff"),
             site(rule=_TWO_HOSTS) | path("/a", "staff", _TWO_HOSTS),
@@ -110,3 +136,46 @@ def test_other_changes_wait_for_the_service(routes, old, new):
 )
 def test_only_a_lost_kind_of_protection_exposes_a_service(routes, old, new, exposed):
     assert transition.list_exposed(routes(old), routes(new)) == exposed
+
+
+@pytest.mark.parametrize(
+    ("old", "unreachable", "asked"),
+    [
+        ("auth", ["login.acme.com"], "auth.acme.com"),
+        ("auth", [], "login.acme.com"),
+        (None, ["login.acme.com"], "login.acme.com"),
+    ],
+)
+def test_a_forwardauth_stays_while_its_successor_is_unreachable(
+    routes, old, unreachable, asked
+):
+    live = routes(site(old))
+    declared = routes(site("login"))
+
+    http = transition.write(transition.combine(live, declared, _WAITING, unreachable))
+
+    _, steps = proxy.follow(http, "https://shop.acme.com")
+    assert routing.list_services(json.dumps(steps)) == {asked}
+
+
+@pytest.mark.parametrize(
+    ("ports", "moved"),
+    [
+        ("shop=80", "api=9000 shop=80"),
+        ("api=8080 shop=9000", "api=8080 shop=9000"),
+        ("api=9000 renamed=80", "api=9000 shop=80"),
+        ("shop=8080", "api=9000 shop=8080"),
+        ("renamed=80", "api=9000 shop=8080"),
+    ],
+)
+def test_the_ports_of_interim_routes_move_by_name(routes, ports, moved):
+    labels = path("/a") | {
+        "routers.shop.service": "shop",
+        "routers.part.service": "api",
+        "services.api.loadbalancer.server.port": 9000,
+    }
+    text = json.dumps({"http": transition.write(routes(labels))})
+
+    text = routing.move_ports(text, {"shop_web": ports})
+
+    assert routing.index_ports(text)["shop_web"] == moved

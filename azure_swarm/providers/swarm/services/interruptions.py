@@ -5,13 +5,15 @@ import math
 from azure_swarm.engine_api import (
     ApiObject,
     Service,
+    automation,
     databases,
     names,
     one_off_jobs,
     rollout_status,
 )
-from azure_swarm.providers.kit import Plain
+from azure_swarm.providers.kit import Context, Plain
 from azure_swarm.providers.swarm.services import convergence, images
+from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
@@ -36,6 +38,22 @@ async def has_open_run(client: SwarmClient, service_id: str) -> bool:
         one_off_jobs.get_last_success(tasks).container == Service(job).container
     )
     return one_off_jobs.is_unfinished(job, tasks, nodes) and not is_repeated
+
+
+async def wait_before_suspending(
+    client: SwarmClient, context: Context, service_id: str, spec: ApiObject
+) -> None:
+    """Let a job finish its first attempt if `spec` has zero replicas, which would stop it."""
+    if Service(spec).job.get("TotalCompletions") != 0 or automation.find_schedule(spec):
+        return
+    waiter = waiting.Waiter(f"job '{context.name}' to end", context.timeout or math.inf)
+    while True:
+        run = rollout_status.judge(*await convergence.poll_service(client, service_id))
+        if run.failures or not run.running:
+            return
+        if waiter.last_seen != run.text:
+            context.progress(f"waiting for its current run to end: {run.text}")
+        await waiter.pause(run.text)
 
 
 async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:

@@ -17,15 +17,13 @@ _SECONDS = 120
 
 
 async def read(source: SwarmClientSource, args: kit.Plain) -> kit.Plain:
-    """Implement the function `readRoutes`, which returns `routes` and each service's `ports`.
+    """Implement the function `readRoutes`, which returns `routes`.
 
     It returns an `error` if the swarm is unreachable, except with the argument `preview`.
     """
 
     async def ask(client: SwarmClient) -> kit.Plain:
-        services = map(Service, await client.request("GET", "/services"))
-        ports = {service.name: service.backend_ports.split() for service in services}
-        return {"routes": values.Secret(await _read(client)), "ports": ports}
+        return {"routes": values.Secret(await _read(client))}
 
     try:
         reading = source.try_read(ask) if args["preview"] else ask(source.get())
@@ -48,11 +46,11 @@ async def follow(client: SwarmClient, name: str, spec: ApiObject) -> None:
     if name == routing.SERVICE:
         configs = await _index_configs(client)
         client.superseded |= {f"/configs/{one}" for one in configs.values()}
-    elif ports := Service(spec).backend_ports.split():
+    elif ports := Service(spec).backend_ports:
         async with client.routes_lock:
             routes = await _read(client)
-            if (moved := routing.move_ports(routes, {name: ports})) != routes:
-                await _write(client, moved)
+            if routing.match_ports(routing.index_ports(routes).get(name, ""), ports):
+                await _write(client, routing.move_ports(routes, {name: ports}))
 
 
 async def are_interim(client: SwarmClient) -> bool:
@@ -83,20 +81,27 @@ async def _write(client: SwarmClient, routes: str) -> None:
             config_id = (await client.request("POST", "/configs/create", body=body))[
                 "ID"
             ]
-        await client.change(
-            f"/services/{service['ID']}",
-            lambda spec: _find_mount(spec).update(ConfigID=config_id, ConfigName=name),
-        )
+        await _mount(client, service, {"ConfigID": config_id, "ConfigName": name})
     elif not (is_updating and await are_interim(client)):
         return
-    await convergence.wait_until_complete(
-        client,
-        routing.SERVICE,
-        service["ID"],
-        rollout_status.make_baseline(tasks),
-        seconds=_SECONDS,
-        progress=lambda _text: None,
-    )
+    try:
+        await convergence.wait_until_complete(
+            client,
+            routing.SERVICE,
+            service["ID"],
+            rollout_status.make_baseline(tasks),
+            seconds=_SECONDS,
+            progress=lambda _text: None,
+        )
+    except kit.ResourceError:
+        # Otherwise, these routes would apply later, when their service may be restored.
+        await _mount(client, service, _find_mount(service))
+        raise
+
+
+async def _mount(client: SwarmClient, service: ApiObject, config: ApiObject) -> None:
+    path = f"/services/{service['ID']}"
+    await client.change(path, lambda spec: _find_mount(spec).update(config))
 
 
 async def _index_configs(client: SwarmClient) -> dict[str, str]:

@@ -725,6 +725,7 @@ class Service(kit.ResourceType):
             spec = views.Service(spec).copy_with("ForceUpdate", forced)
 
         await schedules.warn_of_run(client, context, inputs, resource_id)
+        await interruptions.wait_before_suspending(client, context, resource_id, spec)
         service = {"ID": resource_id, "Spec": live}
         await self._deploy(context, {**inputs, "spec": spec}, service)
         return await self._read_outputs(context, resource_id, inputs)

@@ -62,19 +62,21 @@ def test_a_service_has_downtime_if_all_its_tasks_stop_together(service, has_down
 
 
 @pytest.mark.parametrize(
-    ("label", "ports", "expected"),
+    ("labels", "ports", "expected"),
     [
-        ("azure-swarm.backend-ports", "81", True),
-        ("traefik.http.services.web.loadbalancer.server.port", "81", True),
-        ("azure-swarm.backend-ports", "80 81", False),
+        ({"azure-swarm.backend-ports": "web=80"}, "web=81", True),
+        ({"azure-swarm.backend-ports": "web=80"}, "api=90 web=81", True),
+        ({"traefik.http.services.web.loadbalancer.server.port": "80"}, "web=81", True),
+        ({"azure-swarm.backend-ports": "web=80"}, "api=81 web=80", False),
     ],
 )
-def test_a_replaced_backend_port_has_downtime(label, ports, expected):
-    old = {"spec": {"Labels": {label: "80"}}}
+def test_a_replaced_backend_port_has_downtime(labels, ports, expected):
+    old = {"spec": {"Labels": labels}}
     new = {"spec": {"Labels": {"azure-swarm.backend-ports": ports}}}
     step = make_step("update", tokens.SERVICE, "web", old=old, new=new)
 
     assert ("from 80 to 81" in str(make_plan(step).downtime)) == expected
+    assert ("port changes" in str(make_plan(step).downtime)) == expected
 
 
 def test_of_a_route_change_only_a_removed_host_name_is_downtime():
