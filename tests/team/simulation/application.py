@@ -28,6 +28,8 @@ FIRST_COMMIT = {
 }
 ENV_FILES = {".env": "DB_PASSWORD", "web.env": "API_TOKEN"}
 """The files that git ignores, and the entry in each."""
+SECRET = "private-value"
+"""The beginning of every value in an env file."""
 ACCESS_RULES = {
     "basicauth": ("users", "ada:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g="),
     "ipallowlist": ("sourcerange", "198.51.100.0/24"),

@@ -138,7 +138,6 @@ class History:
         self.rollbacks = {}
         self.promotion = None
         self.has_unfinished_promotion = False
-        self.has_failed = False
         self.was_job_held = False
         """Whether a rollback has happened since the migration last ran."""
         self.digests = set()
@@ -283,7 +282,6 @@ class History:
         if command.code == 0:
             self._add_release(command)
         elif self.good:
-            self.has_failed = True
             earlier = self.undo_targets if is_refused else []
             self.undo_targets = [self.good, *earlier]
 
@@ -303,8 +301,8 @@ class History:
 
     def _add_release(self, command):
         release = _make_release(command)
-        self.has_failed = len(command.after.list_codes("notes")) > 1
-        if self.has_failed:
+        is_mixed = len(command.after.list_codes("notes")) > 1
+        if is_mixed:
             # Only the blog can have been released.
             blog = {"blog_blog": release.running["blog_blog"]}
             release = dataclasses.replace(self.good, running=self.good.running | blog)
@@ -315,7 +313,7 @@ class History:
             self._before_newest = list(self.undo_targets)
         else:
             self.undo_targets = self.undo_targets + self._before_newest
-        if self.has_failed:
+        if is_mixed:
             self.undo_targets.append(release)
         self.good = release
 

@@ -4,8 +4,12 @@ Each function receives a command and the stack's history before it. Its docstrin
 invariant, and it yields evidence against it. `team.py` checks that advice works.
 """
 
+import re
+
 from tests.team.simulation import application
 from tests.team.simulation import history as histories
+
+_HEALTHY = re.compile(r"^Healthy\. Release \d+, commit \w+\.$", re.MULTILINE)
 
 
 def list_violations(command, history):
@@ -19,8 +23,8 @@ def list_violations(command, history):
         if not command.is_killed:
             checks += _ROLLBACK
     else:
-        checks = (_nothing_changes,)
-    for check in checks:
+        checks = (_nothing_changes, _status_reports_mixture)
+    for check in (*checks, _output_is_clean):
         for evidence in check(command, history):
             yield check.__doc__, evidence
 
@@ -119,10 +123,14 @@ def _route_follows_code(command, history):
         codes = {code}
         if history.keeps_images(command):
             codes |= command.before.list_codes(site)
-        # A checkout can contradict the images that it keeps or promotes.
-        if set(map(application.get_port, codes)) != {command.commit[f"{site} port"]}:
+        fits = set(map(application.get_port, codes)) == {command.commit[f"{site} port"]}
+        is_restarted = any(task.service == route.service for task in command.started)
+        if not fits and (is_restarted or command.promoted):
+            # The checkout contradicts the image that it keeps or promotes.
             continue
-        is_released = command.code == 0 and code in command.after.list_codes(site)
+        is_released = (
+            fits and not command.code and code in command.after.list_codes(site)
+        )
         must_respond = is_released or command.before.list_served(site)
         if must_respond and not command.after.list_served(site):
             yield f"{route} does not reach {command.after.list_codes(site)}"
@@ -168,7 +176,13 @@ def _access_is_declared(command, history):
     """After a successful deployment, each site has the access rules of the commit."""
     for site in application.SITES if history.app.has_sites else ():
         route = command.after.routes.get(site)
-        if not route or route.access != application.get_access(command.commit, site):
+        declared = application.get_access(command.commit, site)
+        allowed = declared
+        is_older = history.keeps_images(command) or history.find_promotion(command)
+        if site in command.before.routes and (is_older or site in history.rollbacks):
+            # Older code than the checkout's may still need its protection.
+            allowed |= command.before.routes[site].access
+        if not route or not declared <= route.access <= allowed:
             yield f"{site} has {route}"
 
 
@@ -260,9 +274,23 @@ def _rollback_reports_truly(command, history):
     is_changed = command.before.running != command.after.running
     if command.code and is_changed and is_possible and not command.has_locked_table:
         yield "the command failed"
+    is_marked = any(row["running"] for row in command.listed)
+    if command.code == 0 and command.find_number() and not is_marked:
+        yield "no release is marked"
     for row in command.listed:
         for name in application.SITES if row["running"] else ():
             yield from _list_unrestored(command, history.releases[row["number"]], name)
+
+
+def _useless_rollback_fails(command, history):
+    """A first rollback that can undo none of a release's changes fails."""
+    is_idle = command.code == 0 and not command.has_changed_services
+    targets = _list_targets(command, history)
+    is_reached = any(target.running == command.after.running for target in targets)
+    job = command.before.migration
+    holds_job = job and any(job.version.digest not in one.digests for one in targets)
+    if is_idle and not (is_reached or holds_job or history.was_job_held):
+        yield "the exit code is 0"
 
 
 def _rollback_restores_port(command, history):
@@ -281,6 +309,21 @@ def _nothing_changes(command, _history):
     """A command that deploys nothing changes nothing."""
     if command.has_changed_services or command.before.routes != command.after.routes:
         yield command.after
+
+
+def _status_reports_mixture(command, _history):
+    """`status` does not present mixed versions as a healthy release."""
+    codes = command.after.list_codes("notes")
+    verdict = _HEALTHY.search(command.text)
+    if verdict and len(codes) > 1:
+        yield f"{verdict[0]} But notes runs {sorted(codes)}"
+
+
+def _output_is_clean(command, _history):
+    """No command prints a secret or a traceback."""
+    for word in (application.SECRET, "Traceback"):
+        if word in command.text:
+            yield word
 
 
 def _compare(command, history, service, version):
@@ -393,5 +436,6 @@ _ROLLBACK = (
     _release_is_restored,
     _rollback_restores_port,
     _rollback_reports_truly,
+    _useless_rollback_fails,
     _unchanged_keeps_running,
 )

@@ -12,7 +12,6 @@ _IMPORT = re.compile(r"azure-swarm (env import[^'`\n]*?) --cloud azure")
 _ADVICE = re.compile(r"[Rr]un 'azure-swarm ((?:up|promote|rollback)\b[^']*)'")
 _ADVICE_WORKS = "The advice after a failure leads to one complete release."
 _SIGNALS = 128
-_SECRET = "private-value"
 _SECONDS_TO_NOTICE = 30
 """How long the swarm continues after a kill, before anybody runs the next command."""
 
@@ -108,7 +107,9 @@ class Team:
         if not self._app.env_files:
             return False
         self._tell(f"{event.actor} writes {event.value} into the local env files")
-        secret = self._local_secrets[event.actor] = f"{_SECRET}-{event.value}"
+        secret = self._local_secrets[event.actor] = (
+            f"{application.SECRET}-{event.value}"
+        )
         for name, text in self._app.make_env_files(secret).items():
             self.repository.laptops[event.actor].write(name, text)
         return True
@@ -171,10 +172,15 @@ class Team:
         if not failure or failure.code == 0 or not failure.has_changed_services:
             return False
         text = failure.text
+        is_mixed = len(failure.after.list_codes("notes")) > 1
+        needs_advice = True
         if event.subject == "status" or failure.is_killed or "pulumi" in failure.words:
             text = self._run(event, "status").text
+            needs_advice = is_mixed
         lines = list(dict.fromkeys(_ADVICE.findall(" ".join(text.split()))))
         self._tell(f"{event.actor} follows the advice {lines}")
+        if needs_advice and not lines:
+            self._report(_ADVICE_WORKS, f"there is no advice in {text!r}", failure)
 
         for line in lines:
             if not line.startswith("rollback"):
@@ -243,10 +249,6 @@ class Team:
         self._execute(event, checkout, command)
         self.story[-1] += f" -> {_describe(command)}"
 
-        if _SECRET in command.text:
-            self._report("No command prints a secret.", "", command)
-        if "Traceback" in command.text:
-            self._report("No command crashes.", "", command)
         for stack, observed in commands.items():
             past = self._histories[stack]
             violations = dict(invariants.list_violations(observed, past))
