@@ -209,6 +209,7 @@ def test_a_kept_image_keeps_even_an_unrecorded_port_until_it_is_configured(
     ada.must("pulumi config set variables.PORT 81 --path --secret")
     ada.write("web.conf", "listen\t81;")
     ada.compose({"web": site("web", port=81) | {"environment": {"KEY": "a81b"}}})
+    ada.commit()
 
     ada.must("up --keep-images --yes")
     kept = proxy.request(fast_lab, f"{_URL}/a")
@@ -276,10 +277,10 @@ def test_a_rollback_restores_one_of_two_ports_by_name_or_warns(fast_lab, name, p
     ada = start(fast_lab)
     labels = site(name, 8080, host="web")["labels"] | site("api", 9000)["labels"]
     labels |= {f"traefik.http.routers.{one}.service": one for one in (name, "api")}
-    ada.compose({"web": site("web") | {"labels": labels}})
+    ada.compose({"web": site("web") | {"labels": labels}, "wiki": site("wiki")})
     released = ada.release("v2")
 
-    rollback = ada.must("rollback web --yes")
+    rollback = ada.must("rollback --yes")
     ada.must("up --yes")
 
     assert "from 80 to 8080 and 9000" in released.text
