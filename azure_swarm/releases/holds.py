@@ -47,7 +47,9 @@ def decide(
     has_only_jobs = all(hold.is_suspended for hold in held.values())
     if not keeps_images and (has_fix or has_only_jobs):
         for holds in filter(is_incidental, decided):
-            held = {name: held[name] for name in held if name not in holds}
+            for name, hold in holds.items():
+                if not _is_held_elsewhere(stored, name, hold):
+                    del held[name]
     return held
 
 
@@ -114,7 +116,7 @@ def _decide_group(
     for member in group:
         others = [*shared, *_list_matching(stored, member, declared)]
         is_due = others and member.name not in held
-        if is_due and (hold := _extend(stored, others, member, declared)):
+        if is_due and (hold := _extend(stored, others, member)):
             held[member.name] = hold
     return held
 
@@ -139,10 +141,7 @@ def _list_matching(
 
 
 def _extend(
-    stored: record.Record,
-    others: Sequence[record.Hold],
-    member: Candidate,
-    declared: Collection[str],
+    stored: record.Record, others: Sequence[record.Hold], member: Candidate
 ) -> record.Hold | None:
     """Return a hold for a service whose source is held elsewhere; None if it is unaffected.
 
@@ -176,32 +175,29 @@ def _extend(
     ]
     if earlier := stored.holds.get(member.name):
         rejected += [one for one in earlier.rejected if one not in rejected]
-    is_suspended = _must_not_run(stored, model, member, declared)
-    return record.Hold(model.release, target, rejected, is_suspended)
+    return record.Hold(
+        model.release, target, rejected, _is_job(stored, model, member, target)
+    )
 
 
-def _must_not_run(
+def _is_job(
     stored: record.Record,
     model: record.Hold,
     member: Candidate,
-    declared: Collection[str],
+    target: versions.Version,
 ) -> bool:
-    """True for a job, and for a worker that the restored code does not have yet."""
+    """True if a service that follows the hold `model` is known to be a one-off job."""
     spec = member.spec
-    if automation.is_enabled(spec.source) or spec.published or spec.backend_ports:
+    if automation.is_enabled(spec.source) or not one_off_jobs.is_declared(spec):
         return False
-    if spec.is_job:
-        return True
-    release = stored.find(model.release) or stored
-    restored = record.select(release.services, record.get_application(member.name))
-    working = stored.list_working(member.name)
-    if working and member.name not in restored:
-        # If another service has disappeared, this one may have its work.
-        return restored.keys() <= set(declared)
     # A worker may have `restart: "no"` too, so rely on how the rollback has treated it.
-    was_skipped = working and working[0].differs_from(restored[member.name])
-    is_renamed = not working and model.is_suspended
-    return one_off_jobs.is_declared(spec) and bool(was_skipped or is_renamed)
+    if recorded := stored.services.get(member.name):
+        release = stored.find(model.release) or stored
+        return spec.is_job or (
+            member.name in release.services and recorded.differs_from(target)
+        )
+    is_renamed = not model.rejected[0].list_restorable(member.version)
+    return spec.is_job or (model.is_suspended and is_renamed)
 
 
 def _is_shared(hold: record.Hold, other: record.Hold) -> bool:
@@ -215,6 +211,16 @@ def _is_shared(hold: record.Hold, other: record.Hold) -> bool:
         one.has_source(two.source) or not (one.code and two.code)
         for one in hold.rejected
         for two in other.rejected
+    )
+
+
+def _is_held_elsewhere(stored: record.Record, name: str, hold: record.Hold) -> bool:
+    """True if another application has rolled back the code that a service's hold rejects."""
+    own = record.select(stored.holds, record.get_application(name))
+    return any(
+        other.rejects(hold.rejected[0].source) and not is_incidental({key: other})
+        for key, other in stored.holds.items()
+        if key not in own
     )
 
 

@@ -20,7 +20,9 @@ class Origin:
     """Whether the checkout had uncommitted changes."""
     person: str = ""
     files: Mapping[str, str] = dataclasses.field(default_factory=dict, compare=False)
-    """The result of `hash_files` for an application's compose files; empty before 0.4.0."""
+    """The result of `hash_files` for an application's compose files; 0.3.0 has none."""
+    files_commit: str = dataclasses.field(default="", compare=False)
+    """The commit of those files. During a rollback, it is newer than that of the images."""
 
     @property
     def title(self) -> str:

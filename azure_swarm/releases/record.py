@@ -58,7 +58,7 @@ class Hold:
     rejected: Sequence[versions.Version]
     """The versions that were rolled back."""
     is_suspended: bool = False
-    """Whether no version may run: it is a one-off job, or the rejected release added it."""
+    """Whether the service is a one-off job, which does not run while it is held."""
 
     @property
     def replaces_image(self) -> bool:
@@ -228,6 +228,10 @@ class Record:
             and version.image != self.services.get(name, versions.Version("")).image
         ]
 
+    def list_suspended(self) -> list[str]:
+        """List the one-off jobs that are held, and so may have zero replicas."""
+        return [name for name, hold in self.holds.items() if hold.is_suspended]
+
     def list_working(self, name: str) -> list[versions.Version]:
         """List the last successful version of a service, and then its released version."""
         return [
@@ -325,7 +329,7 @@ class Record:
                 rejected.append(version)
         if rejected:
             self.holds[name] = Hold(release.number, target, rejected, is_suspended)
-        self.services[name] = running.roll_back(target)
+        self.services[name] = target if is_suspended else running.roll_back(target)
         self.unreleased.pop(name, None)
 
 

@@ -462,8 +462,15 @@ class ComposeStack(pulumi.ComponentResource):
 
         self.built_images = {}
         for service in model.builds:
-            self.built_images[model.services[service]["Name"]] = self.images[service]
-            self.built_images[self._make_name(service)] = self.images[service]
+            image = self.images[service]
+            full_name = model.services[service]["Name"]
+            if update.keeps_images and full_name in update.record.services:
+                # Other stacks must not copy an image that a failed update has left.
+                image = pulumi.Output.from_input(
+                    update.record.services[full_name].image
+                )
+            self.built_images[full_name] = image
+            self.built_images[self._make_name(service)] = image
         self.ports = list_ports(model)
         readings = upgrades.count_readings(model, self.services)
         env_entries = missing_files.make_record(model, self.services)
@@ -583,8 +590,8 @@ class ComposeStack(pulumi.ComponentResource):
             service, wanted, hold, decision.is_held
         )
         is_held: pulumi.Output[bool] = pulumi.Output.from_input(decision.is_held)
-        if reported := hold or update.record.holds.get(spec["Name"]):
-            subject = (self, update, view, reported)
+        if hold or spec["Name"] in update.record.holds:
+            subject = (self, update, view, decision)
             is_held.apply(functools.partial(held_services.report, *subject))
         self.images[service] = pulumi.Output.from_input(container["Image"])
         if wanted.is_private and versions.PINNED_DIGEST in view.environment:
@@ -621,6 +628,7 @@ class ComposeStack(pulumi.ComponentResource):
                 source=wanted.actual_source,
                 secret_parts=decision.secret_parts,
                 is_kept=bool(self._images.find_kept(service)),
+                is_suspended=decision.is_suspended is not False,
                 hold=hold,
                 is_held=is_held,
             )

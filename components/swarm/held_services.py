@@ -16,7 +16,7 @@ from azure_swarm.components.swarm import (
     service_images,
 )
 from azure_swarm.compose import secret_texts
-from azure_swarm.engine_api import ApiObject, Service, one_off_jobs
+from azure_swarm.engine_api import ApiObject, Service
 from azure_swarm.releases import holds, record, versions
 
 
@@ -82,7 +82,7 @@ def decide(
             parts = kept_code.keep_ports(model, update, one)
         update.kept_ports[one.name] = parts.get(versions.BACKEND_PORT, "")
         is_suspended = is_held[key] if hold and hold.is_suspended else False
-        if update.keeps_images and _is_idle_job(one):
+        if update.keeps_images and _is_idle_job(update.record, one):
             # Its rollback may be lifted, but it still has the older image.
             is_suspended = True
         decisions[key] = Decision(
@@ -124,11 +124,13 @@ def _keeps_rejected(service: holds.Candidate, hold: record.Hold, kept: str) -> b
     return not (is_restored or service.spec.is_job or hold.is_suspended)
 
 
-def _is_idle_job(service: holds.Candidate) -> bool:
-    """True for a one-off job that is deployed with zero replicas."""
+def _is_idle_job(stored: record.Record, service: holds.Candidate) -> bool:
+    """True for a job that has zero replicas, although the user has not changed their number."""
+    recorded = stored.services.get(service.name)
+    if not recorded or "replicas" in recorded.list_changes(service.version):
+        return False
     deployed = map(Service, present.list_specs(service.name))
-    is_job = one_off_jobs.is_declared(service.spec)
-    return is_job and any(spec.tasks.high == 0 for spec in deployed)
+    return service.spec.may_end and any(spec.tasks.high == 0 for spec in deployed)
 
 
 def _refuse_skipped_jobs(
@@ -164,11 +166,13 @@ def report(
     stack: pulumi.Resource,
     update: release_record.Update,
     spec: Service,
-    hold: record.Hold,
+    decision: Decision,
     is_held: bool,
 ) -> None:
     """Warn that the rollback of a service continues, or that it ends."""
+    stored = update.record
     name = spec.name
+    hold = decision.hold or stored.holds[name]
     if not is_held:
         cause = "application" if holds.is_incidental({name: hold}) else "source"
         reason = f"because its {cause} has changed"
@@ -182,11 +186,20 @@ def report(
     state = f"stays rolled back to release {hold.release}"
     if hold.is_suspended and not spec.is_on_every_node:
         state = "is rolled back, and does not run"
-    end = "the next promotion" if hold.is_retriable else "its source changes"
-    pulumi.warn(
-        f"Service '{name}' {state} until {end}. {_advise(update.record, name, hold)}",
-        stack,
-    )
+    elif name not in stored.holds:
+        state = f"has a source that is rolled back, and gets the code of release {hold.release}"
+    end = "its source changes"
+    if hold.is_retriable:
+        end = "the next promotion"
+    elif not decision.wanted.source and not update.keeps_images:
+        end = "you lift the rollback"
+    text = f"Service '{name}' {state} until {end}. {_advise(stored, name, hold)}"
+    if (
+        not hold.is_suspended
+        and name not in (stored.find(hold.release) or stored).services
+    ):
+        text += " If it cannot run on that code, set its replicas to 0 until then."
+    pulumi.warn(text, stack)
 
 
 def _advise(stored: record.Record, name: str, hold: record.Hold) -> str:
@@ -194,13 +207,11 @@ def _advise(stored: record.Record, name: str, hold: record.Hold) -> str:
     commands = env_values.make_hints()
     if hold.is_retriable:
         return f"To retry it, run '{stored.suggest_deployment(commands)}'."
-    # A hold that this update extends to a service is not on record under that name yet.
-    image = hold.rejected[0].image
-    owners = [
-        key for key, one in stored.holds.items() if one.rejected[0].image == image
-    ]
-    owner = name if name in stored.holds else owners[0]
-    command = commands.make("rollback", LIFT=True, SERVICE=owner)
+    command = commands.make("rollback", LIFT=True, SERVICE=name)
+    if name not in stored.holds:
+        # This update extends the hold, and may rename the service that has it on record.
+        application = record.get_application(name)
+        command = commands.make("rollback", LIFT=True, APPLICATION=application)
     return f"To deploy it anyway, first run '{command}'."
 
 

@@ -40,6 +40,7 @@ class DeclaredService:
     secret_parts: Collection[str]
     is_kept: bool
     """Whether the service keeps its running image, whatever the checkout asks for."""
+    is_suspended: bool
     hold: record.Hold | None
     is_held: pulumi.Output[bool]
     """False if there is no hold, or if a moved tag ends it."""
@@ -365,8 +366,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         image = known if versions.is_same_image(known, version.image) else version.image
         image = await service.resource.image.future() or image
 
-        is_suspended = service.hold and service.hold.is_suspended
-        if is_suspended and name in stored.services and known == image:
+        if service.is_suspended and name in stored.services and known == image:
             # Removing the replicas of a held job is not a new release.
             return stored.services[name]
 
@@ -407,6 +407,11 @@ def _choose_origins(
     for name in sorted(set(map(record.get_application, services))):
         is_kept = name not in checkouts or name in held or update.keeps_images
         if origin := stored.find_origin(name) if is_kept else built.get(name):
+            if name in checkouts and not update.keeps_images:
+                own = checkouts[name]
+                origin = dataclasses.replace(
+                    origin, files=own.files, files_commit=own.commit
+                )
             chosen[name] = origin
     return chosen
 

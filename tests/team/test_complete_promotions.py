@@ -115,3 +115,31 @@ def test_up_does_not_start_the_new_service_of_a_failed_promotion(fast_lab):
     team.fail_migration(None)
     team.follow(refused, "promote")
     assert fast_lab.running("prod")["mailer"] == "v2"
+
+
+@pytest.mark.long
+def test_a_stale_clone_is_refused_while_test_has_a_rollback(fast_lab):
+    team = Team(fast_lab, STACKS, cache={"image": "cache:1"})
+    team.release("v1", stack="test")
+    bob = team.ada.clone("bob")
+    team.edit("cache", image="cache:2")
+    team.release("v2", stack="test")
+    team.ada.must("rollback -s test --yes")
+    team.release("v3", stack="test")
+
+    assert "are not known to match" in bob.run(PROMOTE).text
+
+
+@pytest.mark.long
+def test_images_from_does_not_copy_what_a_failed_update_has_left(fast_lab):
+    team = Team(fast_lab, STACKS)
+    team.ada.set("prod", imagesFrom="test")
+    team.release("v1", stack="test")
+    team.commit("v2")
+    team.fail_migration("v2")
+    assert team.ada.run("up -s test --yes").code
+    team.ada.must("up --keep-images -s test --yes")
+
+    team.ada.must("up -s prod --yes")
+
+    assert (team.serving("test"), team.serving("prod")) == ({"v1", "v2"}, {"v1"})

@@ -3,6 +3,7 @@
 import pytest
 
 from azure_swarm.engine_api import Service
+from azure_swarm.releases import holds, record, versions
 from tests.team import notes, one_source, released_version
 from tests.team.lab import FAST
 from tests.team.one_source import PROMOTE, STACKS, Team
@@ -46,15 +47,15 @@ def test_renamed_and_added_services_stay_rolled_back_until_it_is_lifted(fast_lab
     team.edit("site", build=".", deploy=FAST)
     team.edit("mailer", **old["worker"])
 
-    team.ada.must("up --yes")
     result = team.ada.must("up --yes")
+    team.ada.must("up --yes")
 
     assert (team.migrations, team.serving()) == ([], {"v1"})
     team.follow(team.follow(result, "rollback"), "up")
     assert (team.migrations, team.serving()) == (["v2"], {"v2"})
 
 
-def test_what_the_rejected_release_added_does_not_run_here_or_in_prod(fast_lab):
+def test_what_the_rejected_release_added_is_held_here_and_in_prod(fast_lab):
     team = Team(fast_lab, STACKS)
     team.release("v1", stack="test")
     team.edit("mailer", build=".", command=["mail"], deploy=FAST)
@@ -68,7 +69,8 @@ def test_what_the_rejected_release_added_does_not_run_here_or_in_prod(fast_lab):
     team.ada.must("up -s test --yes")
     assert "has rolled back. Fix or revert" in team.ada.run(PROMOTE).text
 
-    assert (team.migrations, fast_lab.tasks("notes_mailer", "test")) == ([], [])
+    assert (team.migrations, team.serving("test")) == ([], {"v1"})
+    assert fast_lab.tasks("notes_mailer", "test")
     team.ada.must("rollback 1 --service migrate -s test --yes")
     assert team.migrations == ["v1"]
 
@@ -156,6 +158,45 @@ def test_a_rolled_back_variable_does_not_return_with_a_promotion(fast_lab):
     team.promote("v1")
 
     assert "MODE=typo" not in Service(fast_lab.specs("prod")["notes_web"]).environment
+
+
+@pytest.mark.long
+def test_a_new_worker_that_cannot_run_the_restored_code_gets_advice(fast_lab):
+    team = roll_back(fast_lab)
+    team.edit("mailer", build=".", command=["mail"], deploy=FAST)
+    fast_lab.fails = lambda container: container.get("Args") == ["mail"]
+
+    assert "set its replicas to 0" in team.ada.run("up --yes").text
+
+    team.edit("mailer", deploy={"replicas": 0})
+    team.ada.must("up --yes")
+
+
+@pytest.mark.long
+def test_a_worker_that_the_user_stopped_starts_again_after_the_rollback(fast_lab):
+    team = Team(fast_lab)
+    team.edit("worker", restart="on-failure", deploy=FAST | {"replicas": 0})
+    team.release("v1", "v2")
+    team.ada.must("rollback --yes")
+    team.edit("worker", deploy=FAST | {"replicas": 2})
+
+    team.ada.must("up --keep-images --yes")
+
+    assert (team.serving(), len(fast_lab.tasks("notes_worker"))) == ({"v1"}, 2)
+
+
+def test_a_job_stays_held_while_another_application_holds_its_source():
+    good = versions.Version("app@sha256:1", "first")
+    bad = versions.Version("app@sha256:2", "second")
+    job = record.Hold(1, good, [bad], is_suspended=True)
+    stored = record.Record(
+        holds={"jobs_migrate": job, "notes_web": record.Hold(1, good, [bad])}
+    )
+    wanted = [holds.Candidate("jobs_migrate", bad, "build", Service({}), is_built=True)]
+
+    assert holds.decide(stored, wanted, keeps_images=False) == {"jobs_migrate": job}
+    del stored.holds["notes_web"]
+    assert holds.decide(stored, wanted, keeps_images=False) == {}
 
 
 def test_a_fixed_variable_of_one_service_ends_the_rollback_of_its_source(fast_lab):

@@ -69,8 +69,7 @@ def run(stack: Stack, service: str) -> int:
 
 
 def _refuse_suspended(stack: Stack, name: str) -> None:
-    hold = release_state.read_record(stack.export).holds.get(name)
-    if hold and hold.is_suspended:
+    if name in release_state.read_record(stack.export).list_suspended():
         lift = stack.hints.make("rollback", LIFT=True, SERVICE=name)
         raise operate.ToolError(
             f"Service {name} is rolled back, and does not run until its source changes. "

@@ -25,7 +25,8 @@ def check_checkout(
         files = [one.file for one in projects[name].files] if name in projects else []
         has_own_commit = bool(files) and name in release.applications
         folder = files[0].parent if has_own_commit else root
-        commit = origin.commit if has_own_commit else release.origin.commit
+        own_commit = origin.files_commit or origin.commit
+        commit = own_commit if has_own_commit else release.origin.commit
         # An update that changes no service makes no release, but has tested its commit too.
         tested = [commit, *(stored.checkouts.get(name, ()) if is_running else ())]
         if any(origins.contains_commit(folder, one) for one in tested):

@@ -64,7 +64,7 @@ class Planner:
         stated = release_state.read_versions(stack.export, self.record, live)
         self.running = {name: stated[name] for name in stated if name in live}
         self._task_images = self.survey.images
-        self._one_off = self.survey.list_one_off()
+        self._one_off = {*self.survey.list_one_off(), *self.record.list_suspended()}
 
     def list_deviating(self) -> list[str]:
         """List the services that do not run their recorded version, except one-off jobs."""
@@ -239,7 +239,7 @@ class Planner:
         """List the services that a killed update was changing, and jobs that no release has run."""
         started = release_state.list_pending(self._stack.whole_export)
         stored = self.record
-        for name in self.running.keys() & stored.services.keys() & set(self._one_off):
+        for name in self.running.keys() & stored.services.keys() & self._one_off:
             known = [
                 one.services[name] for one in stored.releases if name in one.services
             ]
@@ -260,14 +260,13 @@ class Planner:
         if target is None:
             plan.left[name] = (
                 f"Service {name} was added later, and is not removed. If it has the source "
-                "of a rolled-back service, the next update stops it or rolls it back."
+                "of a rolled-back service, the next update rolls it back too."
             )
             if name in self._one_off:
                 plan.jobs[name] = release
             return
 
-        hold = self.record.holds.get(name)
-        is_suspended = hold is not None and hold.is_suspended
+        is_suspended = name in self.record.list_suspended()
         is_due = self._is_due(name, target) or (is_named and is_suspended)
         exemption = self._find_exemption(name, target)
         if is_due and exemption and not is_named:

@@ -45,6 +45,8 @@ class Survey:
             for name, service in self.services.items()
             if one_off_jobs.is_observed(service, self.tasks[name])
             and not automation.is_enabled(service["Spec"])
+            # A worker may have been scaled to zero to stop a bad release.
+            and (Service(service).is_job or Service(service).replicas)
         ]
 
     def list_one_off(self) -> list[str]:
@@ -54,7 +56,7 @@ class Survey:
             name
             for name in self.list_idle()
             if rollout_status.runs_once(self.services[name], self.tasks[name])
-            or not (self.tasks[name] and Service(self.services[name]).replicas)
+            or not self.tasks[name]
         ]
         return sorted({*self.listed.get("once", ()), *completed})
 

@@ -85,7 +85,7 @@ def make_row(release: record.Release) -> dict[str, Any]:
     Older versions of azure-swarm fail if an entry has any additional field.
     """
     origin = dataclasses.asdict(release.origin)
-    del origin["files"]
+    del origin["files"], origin["files_commit"]
     return {**origin, "number": release.number, "images": release.images}
 
 

@@ -60,7 +60,8 @@ def read(stack: Stack, swarm: Swarm, listed: Mapping[str, Any]) -> LiveReleases:
         for name, version in stated.items()
         if name in services
     }
-    modified = set(record.list_changed(expected, running)) - set(survey.list_one_off())
+    jobs = {*survey.list_one_off(), *stored.list_suspended()}
+    modified = set(record.list_changed(expected, running)) - jobs
     return LiveReleases(
         common,
         by_application,
