@@ -19,7 +19,7 @@ from azure_swarm.engine_api import NodeFacts, Service
 from azure_swarm.operate import clouds, stacks
 from azure_swarm.operate.azure import admission, operator_role
 from azure_swarm.operate.branches import lifecycle
-from azure_swarm.operate.health import deployed, inspection
+from azure_swarm.operate.health import deployed, inspection, site_probes
 from azure_swarm.providers.kit import engine_log
 from azure_swarm.providers.swarm.transport import (
     hosts,
@@ -238,6 +238,7 @@ class Lab(contextlib.ExitStack):
         self._patch(clouds.Azure, "list_stopped", find_nothing)
         self._patch(operator_role, "find_advice", lambda _stack: "")
         self._patch(admission, "_wait_for_effect", find_nothing)
+        self._patch(site_probes, "take_survey", mock.AsyncMock(return_value=None))
         self._patch(deployed, "wait_and_show", lambda *_arguments: 0)
         self._patch(lifecycle.Update, "_wait_for_routes", find_nothing)
         self._patch(lifecycle.Update, "wait_and_describe", lambda _update: True)

@@ -101,6 +101,8 @@ class Rollback:
     restored: dict[str, str]
     requests: list[dict]
     """What the last successful deployment, and the failed ones after it, had asked for."""
+    commits: list[dict] = dataclasses.field(default_factory=list)
+    """The commits of the restored releases."""
     is_certain: bool = True
     """False once a fix may have ended the rollback, for example in a failed update."""
 
@@ -226,6 +228,11 @@ class History:
                 break
         return codes
 
+    def list_targets(self, command):
+        """List the releases that a rollback may restore."""
+        number = command.find_number()
+        return [self.releases[number]] if number else self.undo_targets
+
     def get_needed_access(self, command, site, code):
         """Return the access rules that a version must not be served without."""
         needed = self.access.get(code, frozenset())
@@ -321,24 +328,26 @@ class History:
         for service, after in command.after.running.items():
             before = command.before.specs.get(service, after)
             if before != after:
-                self._reject(application.get_source(service), before, after)
+                self._reject(command, application.get_source(service), before, after)
         if command.is_killed:
             for rollback in self.rollbacks.values():
                 rollback.is_certain = False
         if command.has_changed_services or command.code == 0:
-            self.good = _make_release(command)
+            commit = (self.list_targets(command) or [self.good])[0].commit
+            self.good = dataclasses.replace(_make_release(command), commit=commit)
             number = command.find_number()
             # Repeating a rollback goes no further, unless it has restored the newest release.
             is_newest = number == max(self.releases)
             self.undo_targets = [self.good, *(self._before_newest if is_newest else [])]
 
-    def _reject(self, source, before, after):
+    def _reject(self, command, source, before, after):
         if self.has_unfinished_promotion and after in self.good.running.values():
             # The workflow must be able to retry the promotion.
             return
         empty = Rollback({"code": before.code}, {}, [])
         rollback = self.rollbacks.setdefault(source, empty)
         rollback.requests += self._requests[source]
+        rollback.commits += [target.commit for target in self.list_targets(command)]
         rollback.restored["code"] = after.code
         for part in RESTORABLE:
             if getattr(before, part) != getattr(after, part):

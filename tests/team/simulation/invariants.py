@@ -156,7 +156,7 @@ def _request_runs(command, history):
             continue
         if after.is_settled(service):
             yield from _compare(command, history, service, after.running[service])
-        else:
+        elif after.list_tasks(service) or not _may_be_idle(command, history, service):
             yield f"{service} has not converged"
     if command.people != {"ada", command.commit[f"{history.stack} colleague"]}:
         yield f"{sorted(command.people)} may log in"
@@ -254,7 +254,7 @@ def _protection_stays(command, _history):
 
 def _release_is_restored(command, history):
     """A rollback restores the chosen release, and keeps the secrets."""
-    targets = _list_targets(command, history)
+    targets = history.list_targets(command)
     for name in application.SITES if targets else ():
         differences = [_list_unrestored(command, target, name) for target in targets]
         if all(differences):
@@ -269,7 +269,7 @@ def _rollback_reports_truly(command, history):
     services = command.after.specs.keys()
     is_possible = all(
         services >= set(application.list_services(target.commit))
-        for target in _list_targets(command, history)
+        for target in history.list_targets(command)
     )
     is_changed = command.before.running != command.after.running
     if command.code and is_changed and is_possible and not command.has_locked_table:
@@ -285,7 +285,7 @@ def _rollback_reports_truly(command, history):
 def _useless_rollback_fails(command, history):
     """A first rollback that can undo none of a release's changes fails."""
     is_idle = command.code == 0 and not command.has_changed_services
-    targets = _list_targets(command, history)
+    targets = history.list_targets(command)
     is_reached = any(target.running == command.after.running for target in targets)
     job = command.before.migration
     holds_job = job and any(job.version.digest not in one.digests for one in targets)
@@ -295,7 +295,7 @@ def _useless_rollback_fails(command, history):
 
 def _rollback_restores_port(command, history):
     """After a rollback, the route leads to the port of the restored code."""
-    targets = _list_targets(command, history)
+    targets = history.list_targets(command)
     for site, route in command.after.routes.items():
         is_restored = command.before.list_codes(site) != command.after.list_codes(site)
         responded = all(site in target.responding for target in targets)
@@ -331,6 +331,16 @@ def _compare(command, history, service, version):
         allowed = history.list_allowed(command, service, part)
         if getattr(version, part) not in allowed:
             yield f"{service}: expected the {part} {sorted(allowed)}; got {version}"
+
+
+def _may_be_idle(command, history, service):
+    """True for a worker that the restored code does not have."""
+    rollback = history.rollbacks.get("notes")
+    if not rollback or application.get_role(service) != "worker":
+        return False
+    is_held = rollback.may_hold(history.get_request(command, "notes"))
+    is_added = not all(commit["worker"] for commit in rollback.commits)
+    return is_added and (is_held or history.keeps_images(command))
 
 
 def _is_new_web(command, task):
@@ -380,15 +390,17 @@ def _may_refuse_promotion(command, history):
     for source, rollback in history.upstream.rollbacks.items():
         if release.get_version(source).code != rollback.restored["code"]:
             return True
+        # Values and services come from the checkout, which may have the rejected ones.
+        services = set(application.list_services(command.commit))
+        restored = map(application.list_services, rollback.commits)
+        if rollback.restored.keys() - {"code"} or any(
+            map(services.difference, restored)
+        ):
+            return True
     return command.is_behind and any(
         make(release.commit) != make(command.commit)
         for make in (history.app.make_compose, history.app.make_blog)
     )
-
-
-def _list_targets(command, history):
-    number = command.find_number()
-    return [history.releases[number]] if number else history.undo_targets
 
 
 def _list_unrestored(command, release, name):
