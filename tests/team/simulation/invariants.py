@@ -62,8 +62,8 @@ def _rejected_stays_away(command, history):
 def _rejected_is_not_promoted(command, history):
     """A promotion does not bring a version that the other stack has rolled back."""
     for task in command.started if command.promoted else ():
-        is_copied = history.app.is_built(task.source) and command.is_new(task)
-        if is_copied and _is_rejected(history.upstream, task.source, task.version.code):
+        is_rejected = _is_rejected(history.upstream, task.source, task.version.code)
+        if is_rejected and command.is_new(task):
             yield task
 
 
@@ -98,7 +98,7 @@ def _new_code_is_migrated(command, history):
     """The web server starts new code only after that code's migration has succeeded."""
     good = history.good.get_version("notes").code if history.good else ""
     for task, moment in command.recording.starts if command.commit["migrate"] else ():
-        job = moment.migration
+        job = _find_run(command, moment)
         outcome = job and (job.version.code, job.state)
         is_new = _is_new_web(command, task) and task.version.code != good
         if is_new and outcome != (task.version.code, "complete"):
@@ -156,7 +156,7 @@ def _request_runs(command, history):
             continue
         if after.is_settled(service):
             yield from _compare(command, history, service, after.running[service])
-        elif after.list_tasks(service) or not _may_be_idle(command, history, service):
+        else:
             yield f"{service} has not converged"
     if command.people != {"ada", command.commit[f"{history.stack} colleague"]}:
         yield f"{sorted(command.people)} may log in"
@@ -166,7 +166,7 @@ def _migration_has_run(command, history):
     """After a successful release, the migration of its code has succeeded."""
     is_exempt = "notes" in history.rollbacks or history.keeps_images(command)
     if command.commit["migrate"] and not is_exempt:
-        job = command.after.migration
+        job = _find_run(command, command.after)
         code = history.get_request(command, "notes")["code"]
         if not job or (job.version.code, job.state) != (code, "complete"):
             yield f"expected {code}; got {job}"
@@ -333,14 +333,9 @@ def _compare(command, history, service, version):
             yield f"{service}: expected the {part} {sorted(allowed)}; got {version}"
 
 
-def _may_be_idle(command, history, service):
-    """True for a worker that the restored code does not have."""
-    rollback = history.rollbacks.get("notes")
-    if not rollback or application.get_role(service) != "worker":
-        return False
-    is_held = rollback.may_hold(history.get_request(command, "notes"))
-    is_added = not all(commit["worker"] for commit in rollback.commits)
-    return is_added and (is_held or history.keeps_images(command))
+def _find_run(command, moment):
+    """Return the last run of the commit's job. A failed rename leaves another job behind."""
+    return moment.jobs.get(f"notes_{command.commit['migrate']}")
 
 
 def _is_new_web(command, task):
@@ -388,7 +383,9 @@ def _may_refuse_promotion(command, history):
     if release is None:
         return True
     for source, rollback in history.upstream.rollbacks.items():
-        if release.get_version(source).code != rollback.restored["code"]:
+        code = history.get_request(command, source)["code"]
+        undone = {one["code"] for one in (rollback.rejected, *rollback.requests)}
+        if code in undone - {rollback.restored["code"]}:
             return True
         # Values and services come from the checkout, which may have the rejected ones.
         services = set(application.list_services(command.commit))

@@ -67,14 +67,19 @@ class Moment:
     specs: dict[str, Version] = dataclasses.field(default_factory=dict)
     tasks: tuple[Task, ...] = ()
     """The running tasks of the long-running services."""
-    migration: Task | None = None
-    """The migration that started last, under any name."""
+    jobs: dict[str, Task] = dataclasses.field(default_factory=dict)
+    """The last run of each migration job, in the order of their starts."""
     routes: dict[str, Route] = dataclasses.field(default_factory=dict)
 
     @property
     def running(self):
         """The version of each long-running service's newest task."""
         return {task.service: task.version for task in self.tasks}
+
+    @property
+    def migration(self):
+        """The migration that started last, under any name."""
+        return next(reversed(self.jobs.values()), None)
 
     @property
     def digests(self):
@@ -154,7 +159,7 @@ class Watcher:
         """Whether every migration fails, for a reason outside the code."""
         self._lab = lab
         self._running = []
-        self._migration = None
+        self._jobs = {}
         self._deadlines = {}
         self._routes = {}
         self._coming_routes = []
@@ -208,7 +213,8 @@ class Watcher:
         task = Task(raw["ID"], service, self._read_version(raw["Spec"]), "running")
         self.recording.starts.append((task, self.now))
         if task.role == "migrate":
-            self._migration = task
+            self._jobs.pop(service, None)
+            self._jobs[service] = task
             self._deadlines[task.id] = time + _MIGRATION_SECONDS
         elif self._fails(task):
             return _make_exit(1)
@@ -234,7 +240,7 @@ class Watcher:
             task for task in self._running if self._get_state(task.id) == "running"
         ]
         tasks = tuple(self._running)
-        moment = Moment(self._specs, tasks, self._migration, self._routes)
+        moment = Moment(self._specs, tasks, dict(self._jobs), self._routes)
         if moment != self.now or moment.digests != self.now.digests:
             self.recording.moments.append(moment)
 
@@ -248,8 +254,9 @@ class Watcher:
             state = self._get_state(task_id)
             if state != "running":
                 del self._deadlines[task_id]
-                if self._migration.id == task_id:
-                    self._migration = dataclasses.replace(self._migration, state=state)
+                for name, job in self._jobs.items():
+                    if job.id == task_id:
+                        self._jobs[name] = dataclasses.replace(job, state=state)
 
     def _fails(self, task):
         return task.role in ("web", "blog") and "broken" in str(task.version)
