@@ -64,11 +64,11 @@ def is_incidental(group: Mapping[str, record.Hold]) -> bool:
 def has_succeeded(stored: record.Record, name: str, hold: record.Hold) -> bool:
     """True if the version that a hold rejects was deployed successfully before."""
     history = [stored.unreleased, *(release.services for release in stored.releases)]
+    rejected = hold.rejected[0]
     return any(
         version.code == rejected.code and not version.list_restorable(rejected)
         for services in history
         if (version := services.get(name))
-        for rejected in hold.rejected[:1]
     )
 
 

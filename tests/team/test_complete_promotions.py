@@ -1,9 +1,12 @@
 """A promoted stack runs one complete release of its source stack, or says that it does not."""
 
+from unittest import mock
+
 import pytest
 
 from tests.team import notes
 from tests.team.lab import WEB
+from tests.team.model import cli
 from tests.team.one_source import PROMOTE, STACKS, Team
 
 
@@ -31,7 +34,11 @@ def test_code_and_migration_reach_prod_only_together(ada):
     assert ada.lab.running("prod") == {"web": "v1"}
     bob.pull(ada)
     bob.git("commit", "--amend", "--message=Squashed")
-    bob.must(PROMOTE)
+    with mock.patch.object(cli, "Command", wraps=cli.Command) as pulumi:
+        bob.must(PROMOTE)
+    runs = [call.args[2] for call in pulumi.call_args_list]
+    previews = [run[0] for run in runs if "--skip-preview" not in run]
+    assert (previews.count("preview"), previews.count("up")) == (1, 0)
     assert ada.lab.running("prod") == {"web": "v2", "migrate": "v2"}
 
 

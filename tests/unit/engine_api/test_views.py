@@ -25,6 +25,7 @@ KNOW_THE_TEMPLATE = {
     "azure_swarm/providers/swarm/services/changes.py": "writes one spec over another",
     "azure_swarm/providers/swarm/services/restoration.py": "builds an earlier spec",
     "azure_swarm/providers/swarm/services/ports.py": "names a path in Pulumi's diff",
+    "azure_swarm/engine_api/routing.py": "names a path in Pulumi's diff",
     "azure_swarm/providers/swarm/types/service.py": "names paths in Pulumi's diff",
     "azure_swarm/policy/services.py": "names paths, as for every other resource",
     "azure_swarm/releases/versions.py": "groups the paths of a spec into parts",
