@@ -309,6 +309,9 @@ class ReleaseRecord(pulumi.ComponentResource):
                 stored.holds.pop(name, None)
                 if service.hold and await service.is_held.future():
                     stored.holds[name] = service.hold
+                    if service.is_suspended and name in stored.services:
+                        # This completes a rollback of 0.3.0, which did not hold jobs.
+                        stored.services[name] = services[name] = service.hold.target
 
         applications = _choose_origins(self._update, services, checkouts)
         origin = _make_origin(self._update, self._checkout, applications)
