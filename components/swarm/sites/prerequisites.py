@@ -46,8 +46,6 @@ class Sites(pulumi.ComponentResource):
 
     routes: sites.Routes
     """The proxy routes that the applications' Traefik labels define."""
-    change: route_changes.RouteChange
-    """The steps from the live routes to `routes`."""
     networks: dict[str, pulumi.Output[str]]
     """The ids of the networks that applications share with the proxies, by name."""
     secrets: dict[str, pulumi.Output[str]]
