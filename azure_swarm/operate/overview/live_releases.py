@@ -7,7 +7,7 @@ from typing import Any
 from azure_swarm.engine_api import Service
 from azure_swarm.operate.deployment import releases, surveys
 from azure_swarm.operate.health.observations import Swarm
-from azure_swarm.operate.stack import pulumi_cli, release_state
+from azure_swarm.operate.stack import pulumi_cli, release_state, takeover
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import record
 
@@ -62,15 +62,27 @@ def read(stack: Stack, swarm: Swarm, listed: Mapping[str, Any]) -> LiveReleases:
     }
     jobs = {*survey.list_one_off(), *stored.list_suspended()}
     modified = set(record.list_changed(expected, running)) - jobs
+    failed = _list_failed(stack, stored)
     return LiveReleases(
         common,
         by_application,
         sorted(modified),
-        _list_failed(stack, stored),
+        failed,
         deployed_with=stored.deployed_with,
-        unreleased=[name for name in stored.list_unreleased() if name in modified],
+        unreleased=[] if failed else _list_unreleased(stack, stored, sorted(modified)),
         command=stored.suggest_deployment(stack.hints),
     )
+
+
+def _list_unreleased(
+    stack: Stack, stored: record.Record, modified: Sequence[str]
+) -> Sequence[str]:
+    """List the modified services that an unfinished update has changed. A kill records none."""
+    is_promoting = stored.promotion and not stored.promotion.is_complete
+    is_undone = set(map(record.get_application, modified)) <= stored.rolled_back.keys()
+    if takeover.was_interrupted(stack.whole_export) or (is_promoting and not is_undone):
+        return modified
+    return [name for name in stored.list_unreleased() if name in modified]
 
 
 def _list_failed(stack: Stack, stored: record.Record) -> list[str]:

@@ -47,7 +47,9 @@ def describe(stack: Stack, *, as_json: bool) -> tuple[str, int]:
         )
     else:
         lines = [verdict.make_line()]
-        if live.failed or live.unreleased:
+        if live.unreleased:
+            lines.append(f"Unless an update is in progress, run '{live.command}'.")
+        if live.failed:
             lines.append(f"Fix or revert the change, and run '{live.command}'.")
         if live.deployed_with:
             lines.append(f"Last deployed with azure-swarm {live.deployed_with}.")
