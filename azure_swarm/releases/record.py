@@ -135,8 +135,8 @@ class Promotion:
     """The values of the setting `imageDigests` that are older than this promotion."""
     is_complete: bool = False
     """Whether every service was deployed successfully."""
-    is_detached: bool = True
-    """Tells 0.3.0 not to read the other stack either."""
+    is_detached: bool = False
+    """Whether the other stack has another passphrase, so that updates cannot read it."""
     applications: Origins = dataclasses.field(default_factory=dict)
     sources: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The `Version.source` of each digest. Promotions of 0.3.0 do not have it."""

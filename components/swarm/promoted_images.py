@@ -27,7 +27,6 @@ def choose(
     if source and source.name != stack_images.make_title(promotion.stack):
         update.record.promotion = None
         return source, digests
-    source = _open_source(promotion, update.request, source)
 
     chosen = dict(promotion.digests)
     for service, digest in digests.items():
@@ -53,7 +52,10 @@ def choose(
             f"The promoted images of {', '.join(sorted(promotion.pulled))} are not updated. "
             f"Update them in stack {promotion.stack}, and promote that release."
         )
-    return source, chosen
+    if chosen != promotion.digests and not promotion.is_detached:
+        # A pinned image may be only in the other stack's registry.
+        source = source or stack_images.read_images(promotion.stack)
+    return _open_source(promotion, update.request, source), chosen
 
 
 def _open_source(
@@ -61,8 +63,10 @@ def _open_source(
     request: requests.Request,
     configured: copied_image.ImageSource | None,
 ) -> copied_image.ImageSource:
-    """Return the promoted images. Only `promote` gets them; later updates use their copies."""
+    """Return where to copy images from. After `promote`, this stack has its own copies."""
     outputs = request.source_outputs if request.promotion else {}
     if configured:
-        return dataclasses.replace(configured, images=outputs.get("images", {}))
+        both = pulumi.Output.all(configured.images, outputs.get("images", {}))
+        images = both.apply(lambda known: known[0] | known[1])
+        return dataclasses.replace(configured, images=images)
     return stack_images.use_outputs(stack_images.make_title(promotion.stack), outputs)

@@ -260,6 +260,8 @@ def test_a_rollback_holds_after_an_earlier_one_was_lifted(ada, number):
 @pytest.mark.long
 def test_the_advice_for_one_service_lifts_only_its_rollback(pair):
     pair.code("v2", "api")
+    # Identical build contexts would be one source.
+    pair.write("api/routes.py", "")
     pair.release("v2")
     pair.must("rollback --yes")
     advice = "rollback --lift --service notes_api"

@@ -56,6 +56,7 @@ def make_promotion(
         digests={service: digests[service] for service in built},
         pulled={name: pulled[name] for name in pulled if name not in untested},
         superseded=_list_configured_digests(stack, stored),
+        is_detached=check_detached(stack, source),
         applications=release.applications,
         sources={
             digests[name]: _identify(
@@ -110,7 +111,7 @@ def make_request(
     The program does not read the source stack, so the options include the release's images
     and the credentials for reaching their registry.
     """
-    if stack.settings[FROM] and check_detached(stack, source):
+    if stack.settings[FROM] and promoted.is_detached:
         raise operate.ToolError(
             f"Pulumi.{stack.name}.yaml: {FROM} must be empty, because stack {source.name} "
             f"has a different passphrase; got '{stack.settings[FROM]}'. Remove the setting."

@@ -77,7 +77,9 @@ class Planner:
     def can_roll_back(self, name: str) -> bool:
         """True if a rollback to the service's last successful version would change anything."""
         target = self.record.services.get(name)
-        return target is not None and self._is_due(name, target)
+        return (
+            target is not None and name in self.running and self._is_due(name, target)
+        )
 
     def suggest_rollback(self, goal: str, names: Collection[str]) -> str:
         """Return advice on how to roll back these services, including any databases."""
