@@ -99,7 +99,7 @@ def _admit(
     firewalls of the stack that images are promoted from.
     """
     from azure_swarm.operate.azure import admission
-    from azure_swarm.operate.deployment import promotion
+    from azure_swarm.operate.releases import promotion
 
     admission.require_address(stack, address)
     if command.subject in (commands.Subject.LOOK, commands.Subject.ENTER):

@@ -7,17 +7,17 @@ from azure_swarm import operate
 from azure_swarm.cli import declarations
 from azure_swarm.cli.commands import up
 from azure_swarm.operate import terminal
-from azure_swarm.operate.deployment import (
+from azure_swarm.operate.deployment import runs
+from azure_swarm.operate.display import runners
+from azure_swarm.operate.releases import (
     history,
     image_plans,
     promotion,
     promotion_checks,
-    releases,
+    records,
     rollback_plans,
-    runs,
     surveys,
 )
-from azure_swarm.operate.display import runners
 from azure_swarm.operate.stack import events, passphrase, release_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
@@ -54,7 +54,7 @@ def run(
         return code
 
     seen = stack.whole_export
-    current = releases.read_offline(stack)
+    current = records.read_offline(stack)
     images = {name: version.image for name, version in current.services.items()}
     running = image_plans.list_digests(images)
     untested = promotion.list_untested(written, chosen)
@@ -122,12 +122,12 @@ def _read_source(stack: Stack, source: Stack) -> record.Record:
     source.require_swarm()
     if promotion.check_detached(stack, source):
         # Pull requests may be root on those hosts, so their list of releases is not trusted.
-        return releases.read_offline(source)
+        return records.read_offline(source)
     try:
-        return releases.read(source, surveys.take(source))
+        return records.read(source, surveys.take(source))
     except kit.ResourceError:
         # The source stack's hosts may be stopped. Only its registry is needed.
-        return releases.read_offline(source)
+        return records.read_offline(source)
 
 
 def _choose_release(
@@ -209,7 +209,7 @@ def _note_start(stack: Stack, promoted: record.Promotion) -> None:
 
     If this run is killed, a later `up` then does not revert to the older images.
     """
-    releases.import_missing(stack)
+    records.import_missing(stack)
     stored = release_state.read_record(stack.export)
     stored.promotion = promoted
-    releases.store(stack, stored)
+    records.store(stack, stored)

@@ -5,7 +5,7 @@ from typing import Any
 
 from azure_swarm.cli import declarations
 from azure_swarm.operate import messages
-from azure_swarm.operate.deployment import rollback_plans, swarm_list
+from azure_swarm.operate.releases import rollback_plans, swarm_list
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import record
 

@@ -6,14 +6,13 @@ from azure_swarm import operate
 from azure_swarm.cli import declarations
 from azure_swarm.engine_api import routing
 from azure_swarm.operate import terminal
-from azure_swarm.operate.deployment import (
+from azure_swarm.operate.deployment import repairs, runs
+from azure_swarm.operate.releases import (
     history,
     image_plans,
-    releases,
-    repairs,
+    records,
     rollback_plans,
     rollbacks,
-    runs,
     swarm_list,
 )
 from azure_swarm.operate.stacks import Stack
@@ -195,7 +194,7 @@ def _lift(
 
     for name in lifted:
         del stored.holds[name]
-    releases.store(stack, stored)
+    records.store(stack, stored)
     print(
         f"Lifted the rollback of {', '.join(lifted)}. The next "
         f"'{stored.suggest_deployment(stack.hints)}' deploys your checkout or promotion, "

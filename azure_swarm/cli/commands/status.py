@@ -50,9 +50,9 @@ def _describe(stack: Stack, *, as_json: bool) -> tuple[str, int]:
     """Read the current state, then return the status text and the exit code."""
     stack.forget_state()
     # This import takes long enough to be worth overlapping with Pulumi's export.
-    stacks.preload("azure_swarm.operate.overview.reports")
+    stacks.preload("azure_swarm.operate.health.reports")
     # The release record and the secret values that the drift check compares are encrypted.
     with early_logins.open_stack(stack, stack) as connected:
-        from azure_swarm.operate.overview import reports
+        from azure_swarm.operate.health import reports
 
         return reports.describe(connected, as_json=as_json)

@@ -10,8 +10,8 @@ from typing import Any
 from azure_swarm import operate, user_files
 from azure_swarm.operate import projects, settings_files, terminal
 from azure_swarm.operate.ci import access
-from azure_swarm.operate.deployment import promotion
 from azure_swarm.operate.programs import az
+from azure_swarm.operate.releases import promotion
 from azure_swarm.operate.stack import backends, passphrase, pulumi_cli, state
 
 STACKS = ("prod", "test")

@@ -3,8 +3,9 @@
 from azure_swarm import operate
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.azure import shortages
-from azure_swarm.operate.deployment import outcomes, rollback_plans
+from azure_swarm.operate.deployment import outcomes
 from azure_swarm.operate.display import runners, screen
+from azure_swarm.operate.releases import rollback_plans
 from azure_swarm.operate.stack import pulumi_cli, release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit

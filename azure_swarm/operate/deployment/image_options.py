@@ -2,7 +2,7 @@
 
 from azure_swarm import operate
 from azure_swarm.operate import settings_files
-from azure_swarm.operate.deployment import history, promotion
+from azure_swarm.operate.releases import history, promotion
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import requests
 

@@ -7,10 +7,10 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.operate import settings_files, terminal
-from azure_swarm.operate.deployment import releases, surveys, swarm_list
 from azure_swarm.operate.display import runners
 from azure_swarm.operate.health import deployed, status
 from azure_swarm.operate.hosts import data_guard
+from azure_swarm.operate.releases import records, surveys, swarm_list
 from azure_swarm.operate.stack import clusters, pulumi_cli, release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
@@ -164,8 +164,8 @@ def _show_releases(stack: Stack) -> list[record.Release]:
 
 def _show_release(stack: Stack) -> record.Release | None:
     survey = surveys.take(stack)
-    stored = releases.read(stack, survey)
-    releases.store(stack, stored)
+    stored = records.read(stack, survey)
+    records.store(stack, stored)
     if stored.releases:
         swarm_list.write(stack, stored, survey.list_idle())
     release = None if stored.list_unreleased() else stored.find_running()

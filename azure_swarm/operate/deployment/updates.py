@@ -6,9 +6,10 @@ from collections.abc import Collection, Sequence
 from azure_swarm import operate
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.azure import dns_zone
-from azure_swarm.operate.deployment import releases, repairs, runs
+from azure_swarm.operate.deployment import repairs, runs
 from azure_swarm.operate.display import runners
 from azure_swarm.operate.hosts import power
+from azure_swarm.operate.releases import records
 from azure_swarm.operate.stack import pulumi_cli, state, takeover
 from azure_swarm.operate.stacks import Stack
 
@@ -34,7 +35,7 @@ def prepare_state(stack: Stack) -> int:
     protected = state.list_protected_machines(stack.public.whole_export)
     if code := repairs.resolve_interruption(stack):
         return code
-    releases.import_missing(stack)
+    records.import_missing(stack)
     # Pulumi would refuse to replace a protected VM. The swarm provider rejects the
     # replacement instead if it would lose a service's data.
     for urn in protected:

@@ -8,8 +8,8 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.engine_api import Service, names
-from azure_swarm.operate.deployment import releases, surveys
 from azure_swarm.operate.registry import entries
+from azure_swarm.operate.releases import records, surveys
 from azure_swarm.operate.stack import pulumi_cli, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
@@ -67,7 +67,7 @@ def list_released(stack: Stack, limit: datetime.datetime) -> list[dict[str, str]
     """List the images of rollback targets and of all releases live since the time `limit`."""
     if not state.list_hosts(stack.export) or not stack.swarm.managers:
         return []
-    record = releases.read(stack, surveys.take(stack))
+    record = records.read(stack, surveys.take(stack))
     targets: dict[str, int] = {}
     for release in record.releases:
         targets |= release.previous

@@ -4,7 +4,7 @@ import copy
 
 import pytest
 
-from azure_swarm.operate.deployment import surveys
+from azure_swarm.operate.releases import surveys
 from azure_swarm.providers import kit
 from tests.doubles import swarm_provider, virtual_time
 from tests.doubles.api_objects import make_restarted, make_service, make_task

@@ -5,8 +5,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from azure_swarm.engine_api import Service
-from azure_swarm.operate.deployment import releases, surveys
 from azure_swarm.operate.health.observations import Swarm
+from azure_swarm.operate.releases import records, surveys
 from azure_swarm.operate.stack import pulumi_cli, release_state, takeover
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import record
@@ -42,7 +42,7 @@ def read(stack: Stack, swarm: Swarm, listed: Mapping[str, Any]) -> LiveReleases:
     services = {Service(service).name: service for service in swarm.services}
     tasks = {name: swarm.list_tasks(name) for name in services}
     survey = surveys.Survey(listed, services, tasks)
-    stored = releases.read(stack, survey)
+    stored = records.read(stack, survey)
     common = stored.find_running()
 
     by_application = {}

@@ -9,7 +9,7 @@ import dataclasses
 from collections.abc import Mapping
 
 from azure_swarm.engine_api import comparison
-from azure_swarm.operate.deployment import history, surveys, swarm_list
+from azure_swarm.operate.releases import history, surveys, swarm_list
 from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit

@@ -9,18 +9,19 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.operate import terminal
-from azure_swarm.operate.deployment import swarm_list
 from azure_swarm.operate.health import (
     deployed,
     endpoints,
     inspection,
     last_backup,
+    live_releases,
     site_probes,
     spreading,
     status,
+    verdicts,
 )
 from azure_swarm.operate.health.observations import Observation, Swarm
-from azure_swarm.operate.overview import live_releases, verdicts
+from azure_swarm.operate.releases import swarm_list
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit

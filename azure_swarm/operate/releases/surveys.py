@@ -12,7 +12,7 @@ from azure_swarm.engine_api import (
     one_off_jobs,
     rollout_status,
 )
-from azure_swarm.operate.deployment import swarm_list
+from azure_swarm.operate.releases import swarm_list
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient

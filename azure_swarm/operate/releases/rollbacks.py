@@ -21,8 +21,8 @@ from azure_swarm.engine_api import (
     routing,
 )
 from azure_swarm.operate import terminal
-from azure_swarm.operate.deployment import rollback_plans
 from azure_swarm.operate.hosts import data_guard
+from azure_swarm.operate.releases import rollback_plans
 from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit

@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping
 
 from azure_swarm import operate
 from azure_swarm.engine_api import databases
-from azure_swarm.operate.deployment import history, releases, surveys
+from azure_swarm.operate.releases import history, records, surveys
 from azure_swarm.operate.stack import release_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import record, versions
@@ -58,7 +58,7 @@ class Planner:
     def __init__(self, stack: Stack) -> None:
         self._stack = stack
         self.survey = surveys.take(stack)
-        self.record = releases.read(stack, self.survey)
+        self.record = records.read(stack, self.survey)
         self.entries = release_state.index_services(stack.export)
         live = self.survey.services
         stated = release_state.read_versions(stack.export, self.record, live)

@@ -7,13 +7,13 @@ from typing import Any
 from azure_swarm.engine_api import NodeFacts, Service, automation, rollout_status
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import failed_releases, site_checks, status
+from azure_swarm.operate.health.live_releases import LiveReleases
 from azure_swarm.operate.health.observations import (
     NOTHING,
     Observation,
     Swarm,
     list_drift,
 )
-from azure_swarm.operate.overview.live_releases import LiveReleases
 from azure_swarm.releases import record
 
 

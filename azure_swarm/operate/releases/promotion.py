@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from azure_swarm import compose, operate, pulumi_files
 from azure_swarm.engine_api import databases
 from azure_swarm.operate import env_settings, settings_files
-from azure_swarm.operate.deployment import history, image_plans, releases
+from azure_swarm.operate.releases import history, image_plans, records
 from azure_swarm.operate.stack import passphrase, release_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import record, requests, versions
@@ -36,7 +36,7 @@ def make_promotion(
         )
 
     stored = release_state.read_record(stack.export)
-    running = releases.read_offline(stack).services
+    running = records.read_offline(stack).services
     specs = stack.swarm.services
     database_images = {
         name: running[name].image

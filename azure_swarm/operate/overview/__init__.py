@@ -1,1 +1,0 @@
-"""The result of `status`, which combines the health checks with the release record."""
