@@ -79,9 +79,14 @@ class Hints:
         return self.make("ssh", HOST=host, CMD=command)
 
     @property
+    def repair(self) -> str:
+        """The update that repairs hosts without releasing the code of the checkout."""
+        return self.make("up", KEEP_IMAGES=True)
+
+    @property
     def recreate(self) -> str:
         """The commands that drop lost resources from the state and recreate them."""
-        return f"{self.make('refresh')} && {self.make('up')}"
+        return f"{self.make('refresh')} && {self.repair}"
 
     def publish(self) -> None:
         """Let `current` return these hints, here and in the processes that start later."""
