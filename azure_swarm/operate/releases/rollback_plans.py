@@ -55,9 +55,9 @@ class Plan:
 class Planner:
     """Compares the release record with the services that the swarm runs."""
 
-    def __init__(self, stack: Stack) -> None:
+    def __init__(self, stack: Stack, survey: surveys.Survey | None = None) -> None:
         self._stack = stack
-        self.survey = surveys.take(stack)
+        self.survey = survey or surveys.take(stack)
         self.record = records.read(stack, self.survey)
         self.entries = release_state.index_services(stack.export)
         live = self.survey.services
