@@ -15,7 +15,7 @@ from typing import Any
 
 import azure_swarm
 from azure_swarm import hints, operate
-from azure_swarm.cli import commands, global_options, parsing
+from azure_swarm.cli import commands, declarations, global_options, parsing
 from azure_swarm.operate import terminal
 
 
@@ -101,7 +101,7 @@ def _run(name: str, options: dict[str, Any], caller: Caller) -> int:
     from azure_swarm.operate import projects
 
     hints.Hints(program=caller.hint_program or caller.program).publish()
-    command: commands.Command = commands.load(name).COMMAND
+    command = declarations.COMMANDS[name]
     run: Callable[..., int] = commands.load(name).run
     if command.scope is commands.Scope.NOTHING:
         return run(**options)

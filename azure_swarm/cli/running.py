@@ -12,7 +12,7 @@ from typing import Any
 
 from azure_swarm import operate, setup
 from azure_swarm.arm import temporary_rules
-from azure_swarm.cli import commands
+from azure_swarm.cli import commands, declarations
 from azure_swarm.operate import clouds, projects, settings_files, terminal
 from azure_swarm.operate.deployment import runs
 from azure_swarm.operate.stacks import Stack
@@ -22,7 +22,7 @@ from azure_swarm.providers import kit
 def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
     """Set up the selected cloud's environment, install missing tools, and run a command."""
     module = commands.load(name)
-    command: commands.Command = module.COMMAND
+    command = declarations.COMMANDS[name]
     stack_name = _require_name(options.pop("stack"))
     cloud = clouds.choose(options.pop("cloud"), project, stack_name)
     stack = Stack(project, stack_name, cloud, options.pop("cluster"))

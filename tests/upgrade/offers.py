@@ -70,7 +70,7 @@ def read_used_variables(makefile: str) -> dict[str, set[str]]:
     recipes = re.findall(r"^([a-z-]+):.*## .*\n((?:\t.*\n)*)", makefile, re.MULTILINE)
     used = {target: set(re.findall("[A-Z]+", recipe)) for target, recipe in recipes}
     for name in commands.list_names():
-        options = commands.load(name).COMMAND.options
+        options = commands.describe(name)[1].options
         used[name] = {option.variable for option in options}
     return used
 
@@ -105,7 +105,7 @@ def _read_usage(*words: str) -> Iterator[tuple[tuple[str, ...], list[str]]]:
     subcommands = re.findall(r"^    ([a-z][a-z-]+)(?:  |$)", text, re.MULTILINE)
     if words[0] == "tools.operate" and words[1:] and words[-1] in commands.list_names():
         # The help does not show the flags of positional options.
-        declared = commands.load(words[-1]).COMMAND.options
+        declared = commands.describe(words[-1])[1].options
         options += [option.flag for option in declared if option.is_positional]
     yield words, sorted({*options, *subcommands})
     for subcommand in subcommands:

@@ -1,8 +1,8 @@
 """Implements each command in one module: `clean_registry.py` is `azure-swarm clean-registry`.
 
 A module is imported only when its command runs. Its `run` function receives the project or
-the stack, and each option by name. It returns the exit code. Its `COMMAND` refers to the
-help and options in `cli/declarations`.
+the stack, and each option by name. It returns the exit code. Its help and options are in
+`cli/declarations`.
 """
 
 import importlib

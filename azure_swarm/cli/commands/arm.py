@@ -3,10 +3,7 @@
 from collections.abc import Sequence
 
 from azure_swarm.arm import template
-from azure_swarm.cli import declarations
 from azure_swarm.operate import environments, projects, terminal
-
-COMMAND = declarations.COMMANDS["arm"]
 
 
 def run(project: projects.Project, stack: str, words: Sequence[str]) -> int:

@@ -1,10 +1,7 @@
 """Check the hosts against the rules of docker-bench-security."""
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate import audit
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["audit"]
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

@@ -5,14 +5,11 @@ import re
 import sys
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.releases import record
-
-COMMAND = declarations.COMMANDS["backup"]
 
 
 def run(stack: Stack, keep: str, as_json: bool) -> int:

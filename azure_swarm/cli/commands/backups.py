@@ -1,13 +1,10 @@
 """List the backups, which are snapshots of the data disk."""
 
 from azure_swarm import operate, wording
-from azure_swarm.cli import declarations
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.volumes import snapshots
-
-COMMAND = declarations.COMMANDS["backups"]
 
 
 def run(stack: Stack, as_json: bool) -> int:

@@ -6,7 +6,6 @@ import re
 import sys
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.cli.commands import restore
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.azure import backups
@@ -15,8 +14,6 @@ from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
-
-COMMAND = declarations.COMMANDS["branch"]
 
 # Double hyphens are reserved: they separate a preview environment's name from the name
 # of an additional application.

@@ -3,13 +3,10 @@
 from collections.abc import Callable
 
 from azure_swarm import operate, wording
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.alerts import action_group, alertmanager
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-
-COMMAND = declarations.COMMANDS["check-alerts"]
 
 
 def run(stack: Stack) -> int:

@@ -4,12 +4,9 @@ import os
 import sys
 
 from azure_swarm import operate, setup
-from azure_swarm.cli import declarations
 from azure_swarm.operate import clouds, projects
 from azure_swarm.operate.ci import access, steps
 from azure_swarm.operate.ci import setup as ci_setup
-
-COMMAND = declarations.COMMANDS["ci"]
 
 
 def run(project: projects.Project, action: str, yes: bool = False) -> int:

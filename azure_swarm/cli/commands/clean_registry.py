@@ -6,15 +6,12 @@ import re
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.access import forwarding
 from azure_swarm.operate.registry import entries, repositories, retention, uses
 from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport import image_registry
-
-COMMAND = declarations.COMMANDS["clean-registry"]
 
 _SHORT = len("sha256:") + 12
 

@@ -9,10 +9,8 @@ import sys
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli import commands, declarations, global_options
+from azure_swarm.cli import commands, global_options
 from azure_swarm.operate import projects
-
-COMMAND = declarations.COMMANDS["completion"]
 
 _CLOUDS = ("sandbox", "azure")
 # The scripts call azure-swarm for every completion, so they never become outdated.

@@ -3,10 +3,7 @@
 from collections.abc import Sequence
 
 from azure_swarm import hints
-from azure_swarm.cli import declarations
 from azure_swarm.compose import __main__ as compose
-
-COMMAND = declarations.COMMANDS["compose"]
 
 
 def run(words: Sequence[str]) -> int:

@@ -1,11 +1,8 @@
 """Create a Docker context and an SSH config for the swarm."""
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.operate.access import docker_contexts, openssh
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["context"]
 
 
 def run(stack: Stack) -> int:

@@ -2,11 +2,8 @@
 
 import shutil
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate.access import docker_contexts, openssh
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["context-rm"]
 
 
 def run(stack: Stack) -> int:

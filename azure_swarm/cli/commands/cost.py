@@ -5,10 +5,7 @@ import json
 from collections.abc import Sequence
 
 from azure_swarm.arm import costs, disk_backup
-from azure_swarm.cli import declarations
 from azure_swarm.operate import environments, projects, settings_files, terminal
-
-COMMAND = declarations.COMMANDS["cost"]
 
 
 def run(

@@ -7,7 +7,6 @@ import sys
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.cli.commands import restore
 from azure_swarm.engine_api import homes
 from azure_swarm.operate import terminal
@@ -19,7 +18,6 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
-COMMAND = declarations.COMMANDS["cp"]
 _REMOTE = re.compile(r"(\w[\w.-]*):/*(.*)", re.DOTALL)
 
 

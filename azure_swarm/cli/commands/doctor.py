@@ -4,7 +4,6 @@ import dataclasses
 import json
 
 from azure_swarm import operate, wording
-from azure_swarm.cli import declarations
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.azure import admission, backups
 from azure_swarm.operate.deployment import preflight
@@ -17,8 +16,6 @@ from azure_swarm.operate.health import (
 )
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-
-COMMAND = declarations.COMMANDS["doctor"]
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

@@ -1,7 +1,6 @@
 """Destroy the stack."""
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.cli.commands import context_rm
 from azure_swarm.engine_api import disk
 from azure_swarm.operate import terminal
@@ -11,8 +10,6 @@ from azure_swarm.operate.health import last_backup
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.volumes import snapshots
-
-COMMAND = declarations.COMMANDS["down"]
 
 
 def run(stack: Stack) -> int:

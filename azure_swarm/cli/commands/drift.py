@@ -3,13 +3,10 @@
 import dataclasses
 import json
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.deployment import drift
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["drift"]
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

@@ -9,7 +9,6 @@ import re
 import sys
 
 from azure_swarm import compose, operate
-from azure_swarm.cli import declarations
 from azure_swarm.compose import documents, env_editing, env_sources
 from azure_swarm.operate import (
     env_settings,
@@ -20,8 +19,6 @@ from azure_swarm.operate import (
 )
 from azure_swarm.operate.deployment import runs
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["env"]
 
 _NAME = re.compile(r"[\w.-]+", re.ASCII)
 _Changes = dict[pathlib.Path, bytes]

@@ -3,11 +3,8 @@
 import re
 import shlex
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate.access import openssh, tasks
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["exec"]
 
 # An image may have no shell, so a shell is used only for commands that contain shell
 # metacharacters, a variable assignment, or a builtin with no executable equivalent.

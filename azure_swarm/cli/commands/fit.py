@@ -4,14 +4,11 @@ import json
 
 from azure_swarm import operate
 from azure_swarm.arm import catalogue
-from azure_swarm.cli import declarations
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.fit import measurement, needs, report, workers
 from azure_swarm.operate.health import inspection
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["fit"]
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

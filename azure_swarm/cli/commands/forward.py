@@ -3,11 +3,8 @@
 import re
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.operate.access import openssh, tasks
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["forward"]
 
 _LAST_PORT = 65535
 

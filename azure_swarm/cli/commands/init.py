@@ -7,11 +7,8 @@ import shlex
 from collections.abc import Iterator, Sequence
 
 from azure_swarm import hints
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.scaffold import override, project
-
-COMMAND = declarations.COMMANDS["init"]
 
 
 def run(

@@ -6,13 +6,10 @@ import json
 import re
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.operate.access import early_logins
 from azure_swarm.operate.logs import entries, host_logs, service_logs
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
-
-COMMAND = declarations.COMMANDS["logs"]
 
 _UNIT_SECONDS = {
     "ns": 1e-9,

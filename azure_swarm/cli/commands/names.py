@@ -1,11 +1,8 @@
 """List host and service names for shell completion."""
 
 from azure_swarm.boot import host_names
-from azure_swarm.cli import declarations
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["names"]
 
 
 def run(stack: Stack) -> int:

@@ -3,13 +3,10 @@
 import contextlib
 import threading
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.page import server
 from azure_swarm.operate.page.collector import Collector
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["page"]
 
 
 def run(stack: Stack) -> int:

@@ -3,10 +3,7 @@
 from collections.abc import Sequence
 
 from azure_swarm import policy
-from azure_swarm.cli import declarations
 from azure_swarm.operate import environments, projects, terminal
-
-COMMAND = declarations.COMMANDS["policy"]
 
 
 def run(project: projects.Project, stack: str, words: Sequence[str]) -> int:

@@ -1,12 +1,9 @@
 """Show what `up` would change."""
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate.deployment import image_options, outcomes, runs, targets
 from azure_swarm.operate.display import runners
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import requests
-
-COMMAND = declarations.COMMANDS["preview"]
 
 
 def run(

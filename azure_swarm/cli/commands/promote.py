@@ -4,7 +4,6 @@ import json
 from collections.abc import Mapping, Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.cli.commands import up
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import runs
@@ -22,8 +21,6 @@ from azure_swarm.operate.stack import events, passphrase, release_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.releases import holds, record, versions
-
-COMMAND = declarations.COMMANDS["promote"]
 
 
 def run(

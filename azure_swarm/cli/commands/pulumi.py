@@ -2,13 +2,10 @@
 
 from collections.abc import Sequence
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import runs
 from azure_swarm.operate.stack import passphrase, pulumi_cli
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["pulumi"]
 
 
 def run(stack: Stack, words: Sequence[str]) -> int:

@@ -3,14 +3,11 @@
 from collections.abc import Sequence
 
 from azure_swarm.boot import host_names
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.hosts import data_guard, restarts
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
-
-COMMAND = declarations.COMMANDS["reboot"]
 
 
 def run(stack: Stack, host: str = "") -> int:

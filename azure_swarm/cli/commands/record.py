@@ -6,10 +6,7 @@ from collections.abc import Sequence
 import yaml
 
 from azure_swarm import arm
-from azure_swarm.cli import declarations
 from azure_swarm.operate import environments, projects
-
-COMMAND = declarations.COMMANDS["record"]
 
 
 def run(

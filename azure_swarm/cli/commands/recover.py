@@ -4,7 +4,6 @@ from collections.abc import Collection, Sequence
 
 from azure_swarm import operate, wording
 from azure_swarm.boot import host_names
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.deployment import failover, runs
@@ -14,8 +13,6 @@ from azure_swarm.operate.stack import state, storage_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.volumes import managed_disk
-
-COMMAND = declarations.COMMANDS["recover"]
 
 _RETURN_SECONDS = 180.0
 

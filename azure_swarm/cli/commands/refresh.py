@@ -3,15 +3,12 @@
 import os
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import refreshes, repairs, runs
 from azure_swarm.operate.hosts import outage
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-
-COMMAND = declarations.COMMANDS["refresh"]
 
 
 def run(stack: Stack, force: bool = False) -> int:

@@ -3,13 +3,10 @@
 import json
 from typing import Any
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate import messages
 from azure_swarm.operate.releases import rollback_plans, swarm_list
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import record
-
-COMMAND = declarations.COMMANDS["releases"]
 
 
 def run(stack: Stack, as_json: bool) -> int:

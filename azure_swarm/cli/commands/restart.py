@@ -1,7 +1,6 @@
 """Restart a service by replacing its tasks."""
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.engine_api import ApiObject, automation
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import tasks
@@ -10,8 +9,6 @@ from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-
-COMMAND = declarations.COMMANDS["restart"]
 
 
 def run(stack: Stack, service: str) -> int:

@@ -6,7 +6,6 @@ from collections.abc import AsyncIterator, Sequence
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.engine_api import ApiObject, Service, automation, disk, rollout_status
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
@@ -28,8 +27,6 @@ from azure_swarm.providers.swarm.volumes.host_disk import COPY_LUN, HostDisk
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 
 _START_SECONDS = 180
-
-COMMAND = declarations.COMMANDS["restore"]
 
 
 def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:

@@ -4,11 +4,8 @@ import json
 
 from azure_swarm import operate
 from azure_swarm.arm import catalogue
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import role_definition
-
-COMMAND = declarations.COMMANDS["role"]
 
 
 def run(subscription: str) -> int:

@@ -3,7 +3,6 @@
 import json
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.engine_api import routing
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import repairs, runs
@@ -17,8 +16,6 @@ from azure_swarm.operate.releases import (
 )
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import holds, record, versions
-
-COMMAND = declarations.COMMANDS["rollback"]
 
 
 def run(

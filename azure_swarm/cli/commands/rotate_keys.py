@@ -1,15 +1,12 @@
 """Rotate the shared SSH key, the SSH CA and the host keys."""
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.cli.commands import ssh_config
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import rotation
 from azure_swarm.operate.deployment import repairs, runs
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["rotate-keys"]
 
 
 def run(stack: Stack) -> int:

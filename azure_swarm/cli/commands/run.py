@@ -5,13 +5,11 @@ import shlex
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.cli.commands import exec
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.hosts import one_off
 from azure_swarm.operate.stacks import Stack
 
-COMMAND = declarations.COMMANDS["run"]
 # These flags of `docker compose run` request the default behaviour.
 _IMPLIED = ("--rm", "-i", "-t", "-it", "--interactive", "--no-deps")
 

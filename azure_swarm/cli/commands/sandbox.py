@@ -3,11 +3,8 @@
 from collections.abc import Sequence
 
 from azure_swarm import setup
-from azure_swarm.cli import declarations
 from azure_swarm.operate import projects
 from azure_swarm.sandbox import environment
-
-COMMAND = declarations.COMMANDS["sandbox"]
 
 
 def run(project: projects.Project, words: Sequence[str]) -> int:

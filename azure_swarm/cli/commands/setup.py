@@ -1,9 +1,6 @@
 """Install missing prerequisites on this machine, without deploying."""
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["setup"]
 
 
 def run(stack: Stack) -> int:

@@ -2,12 +2,9 @@
 
 import functools
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate import messages
 from azure_swarm.operate.hosts import data_guard, power
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["sleep"]
 
 
 def run(stack: Stack) -> int:

@@ -1,13 +1,10 @@
 """Open a shell or run a command on a host."""
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["ssh"]
 
 # The exit code with which ssh itself fails.
 _NOT_CONNECTED = 255

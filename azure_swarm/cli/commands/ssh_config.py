@@ -1,10 +1,7 @@
 """Add the hosts to your SSH config, for `ssh`, `scp` and editors."""
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["ssh-config"]
 
 
 def run(stack: Stack) -> int:

@@ -6,13 +6,10 @@ import sys
 import time
 
 from azure_swarm import operate
-from azure_swarm.cli import declarations
 from azure_swarm.operate import stacks, terminal
 from azure_swarm.operate.access import early_logins
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-
-COMMAND = declarations.COMMANDS["status"]
 
 _REFRESH_SECONDS = 2.0
 _MOVE_TO_TOP = "\033[H"

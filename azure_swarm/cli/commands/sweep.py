@@ -1,10 +1,7 @@
 """Remove this project's sandbox from this machine, including its backups."""
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate import projects
 from azure_swarm.sandbox import sweep
-
-COMMAND = declarations.COMMANDS["sweep"]
 
 
 def run(project: projects.Project) -> int:

@@ -3,13 +3,10 @@
 import getpass
 from collections.abc import Callable
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.membership import quorum, unlocking
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
-
-COMMAND = declarations.COMMANDS["unlock"]
 
 
 def run(stack: Stack, ask: Callable[[str], str] = getpass.getpass) -> int:

@@ -2,7 +2,6 @@
 
 import time
 
-from azure_swarm.cli import declarations
 from azure_swarm.cli.commands import rotate_keys, ssh_config
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import openssh
@@ -20,8 +19,6 @@ from azure_swarm.operate.display import runners
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import requests
-
-COMMAND = declarations.COMMANDS["up"]
 
 
 def run(

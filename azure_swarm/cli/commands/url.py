@@ -2,12 +2,9 @@
 
 import json
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.health import deployed
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["url"]
 
 
 def run(stack: Stack, as_json: bool = False) -> int:

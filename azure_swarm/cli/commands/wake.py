@@ -1,12 +1,9 @@
 """Start the stopped hosts, and show the stack's status."""
 
-from azure_swarm.cli import declarations
 from azure_swarm.operate import terminal
 from azure_swarm.operate.health import deployed
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stacks import Stack
-
-COMMAND = declarations.COMMANDS["wake"]
 
 # Longer than after `up`, because freshly booted hosts must first start their containers.
 _ANSWER_SECONDS = 300.0

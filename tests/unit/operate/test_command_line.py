@@ -93,14 +93,13 @@ def calls(monkeypatch):
 
 @pytest.mark.parametrize("name", commands.list_names())
 def test_the_examples_of_a_command_are_command_lines(name, calls):
-    docstring, declared = commands.describe(name)
+    docstring, _ = commands.describe(name)
     examples = re.findall(r"^    azure-swarm ([^>\n]+)", docstring, re.MULTILINE)
 
     codes = [command_line.main(shlex.split(example)) for example in examples]
 
     assert examples
     assert codes == [0] * len(examples) == [0] * len(calls)
-    assert declared == commands.load(name).COMMAND
 
 
 @pytest.mark.parametrize(

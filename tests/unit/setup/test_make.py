@@ -172,7 +172,7 @@ def test_the_help_of_a_command_names_the_variables_of_its_options():
     named = offers.read_make_targets(ROOT, [])
 
     for name in (named.keys() - {"completion"}) & {*commands.list_names()}:
-        variables = {option.variable for option in commands.load(name).COMMAND.options}
+        variables = {option.variable for option in commands.describe(name)[1].options}
         # `make promote` calls its stack TO.
         own = named[name] - {"TO"} if name == "promote" else named[name]
         assert own == variables - {"STACK"}, name
