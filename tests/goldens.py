@@ -18,10 +18,9 @@ from azure_swarm.providers.swarm import plugin
 from tests import checkout, components_page, reference_pages, sdk_source, settings_page
 from tests.unit.stacks import environments
 
-__all__ = ["PAGE", "ROLE", "SNAPSHOTS", "TEMPLATES", "list_goldens", "main"]
+__all__ = ["PAGE", "ROLE", "SNAPSHOTS", "list_goldens", "main"]
 
 SNAPSHOTS = checkout.ROOT / "tests/unit/arm/golden"
-TEMPLATES = checkout.ROOT / "docs/arm"
 SDK = checkout.ROOT / "azure_swarm/providers/swarm/sdk.py"
 PAGE = checkout.ROOT / "docs/components.md"
 ROLE = checkout.ROOT / "docs/azure-role.json"
@@ -46,7 +45,7 @@ def list_goldens() -> Iterator[tuple[pathlib.Path, str]]:
             SNAPSHOTS / f"{stack}.yaml",
             arm.format_snapshot(arm.list_azure(resources)),
         )
-        yield TEMPLATES / f"{stack}.json", template.format_template(resources)
+        yield SNAPSHOTS / f"{stack}.json", template.format_template(resources)
 
 
 def main(arguments: Sequence[str]) -> int:

@@ -104,7 +104,7 @@ def test_a_template_sends_the_same_bodies_as_the_program(stack):
 
 @_EVERY_STACK
 def test_the_golden_template_is_current(stack):
-    golden = (goldens.TEMPLATES / f"{stack}.json").read_text(encoding="utf-8")
+    golden = (goldens.SNAPSHOTS / f"{stack}.json").read_text(encoding="utf-8")
 
     assert json.loads(golden) == _make(stack), "`make goldens` writes it."
 

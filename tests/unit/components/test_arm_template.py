@@ -160,7 +160,7 @@ def test_a_missing_parameter_is_refused(file):
 
 
 def test_the_templates_of_this_repository_are_accepted():
-    template = pathlib.Path(__file__).parents[3] / "docs/arm/dev.json"
+    template = pathlib.Path(__file__).parents[1] / "arm/golden/dev.json"
     parameters = {
         "operatorPublicKey": "ssh-ed25519 A",
         "operatorNetworks": ["198.51.100.7/32"],
