@@ -47,7 +47,7 @@ def url(user):
         ("docs/everyday.md#use-pulumi-itself", "notes_web:80"),
         ("docs/logs.md#read-a-services-logs", "notes serves its first version"),
         ("docs/troubleshooting.md#diagnose-a-problem", '"findings": []'),
-        ("docs/releases.md#run-a-command-once", "HOSTNAME="),
+        ("docs/everyday.md#run-a-command-once", "HOSTNAME="),
         ("docs/people.md#audit-logins", "Accepted publickey for azureuser"),
         ("docs/people.md#rotate-the-keys", "Back up Pulumi's state again,"),
         ("docs/hardening.md#upgrades-and-restarts", "restart"),
