@@ -1,4 +1,4 @@
-"""Shortens every run of a program. docs/speed.md has what each step saves."""
+"""Shortens every run of a program. tests/bench/README.md has what each step saves."""
 
 import atexit
 import gc

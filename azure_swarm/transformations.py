@@ -92,8 +92,8 @@ def drop_version_aliases() -> None:
 
     azure-native adds an alias for each API version. They find resources in the state of
     a program that once named an API version in a type, which no program here did. The
-    SDK creates a dozen tasks for each alias, and an interface has sixty. docs/speed.md
-    has what they cost.
+    SDK creates a dozen tasks for each alias, and an interface has sixty.
+    tests/bench/README.md has what they cost.
     """
     pulumi.runtime.register_stack_transformation(without_version_aliases)
 

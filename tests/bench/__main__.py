@@ -2,8 +2,8 @@
 
 Seconds depend on the machine and its load, so each goal is the ratio of two figures
 that are measured together. A missed goal is reported, but is not a failure. A run of
-all benchmarks writes docs/speed.md, even if some of them fail. The benchmarks run in their
-own sandboxes, which are removed at the end.
+all benchmarks writes docs/speed.md and tests/bench/README.md, even if some of them fail.
+The benchmarks run in their own sandboxes, which are removed at the end.
 """
 
 import argparse

@@ -1,4 +1,4 @@
-"""The results of a run as text, and their places in docs/speed.md and the README.
+"""The results of a run as text, and their places in the manual and the READMEs.
 
 The text around them is written by hand.
 """
@@ -21,9 +21,14 @@ from tests.sandbox import pulumi_project
 
 PAGE = "docs/speed.md"
 README = "README.md"
+GOALS = "tests/bench/README.md"
 _SECTION = re.compile(r"(?<=^## Measured\n).*?(?=^## )", re.MULTILINE | re.DOTALL)
 _SUMMARY = re.compile(r"^- A changed line is live .*\n(  .*\n)*", re.MULTILINE)
-_HEAD = """\
+_TIMINGS_HEAD = """\
+| operation | result | compared with | result | ratio |
+| --- | ---: | --- | ---: | ---: |
+"""
+_GOALS_HEAD = """\
 | name | A | B | result | goal | met |
 | --- | ---: | ---: | ---: | ---: | --- |
 """
@@ -47,7 +52,7 @@ def make_text(run: str, results: Sequence[Result], failed: Sequence[str] = ()) -
     rows = "".join(map(_make_row, results))
     rows += "".join(f"| `{name}` | | | failed | | **no** |\n" for name in failed)
     methods = "".join(map(_explain, results))
-    return f"{_wrap(run)}\n{_HEAD}{rows}\n{methods}"
+    return f"{_wrap(run)}\n{_GOALS_HEAD}{rows}\n{methods}"
 
 
 def make_json(run: str, results: Sequence[Result], failed: Sequence[str] = ()) -> str:
@@ -75,8 +80,9 @@ def write(
     root: pathlib.Path = measurement.RESULTS_ROOT,
     failed: Sequence[str] = (),
 ) -> None:
-    """Put the results of a whole run into the page, and one of them into the README."""
-    _replace(root / PAGE, _SECTION, f"{make_text(run, results, failed)}\n")
+    """Put the results of a whole run into both pages, and one of them into the README."""
+    _replace(root / PAGE, _SECTION, f"{_make_timings(run, results, failed)}\n")
+    _replace(root / GOALS, _SECTION, f"{make_text(run, results, failed)}\n")
     line = next((result for result in results if result.name == "one-line"), None)
     if line is None:
         return
@@ -92,6 +98,19 @@ def _replace(file: pathlib.Path, pattern: re.Pattern[str], new: str) -> None:
     text, count = pattern.subn(lambda _: new, file.read_text())
     assert count == 1, f"{file} has {count} places for the results"
     file.write_text(text)
+
+
+def _make_timings(run: str, results: Sequence[Result], failed: Sequence[str]) -> str:
+    """Return the manual's table, which describes each operation and omits the goals."""
+    rows = []
+    for result in results:
+        figures = [
+            f"{each.what} | {each.median:.1f} {each.unit}"
+            for each in (result.a, result.b)
+        ]
+        rows.append(f"| {' | '.join(figures)} | {result.value:.2f} |\n")
+    rows += [f"| `{name}` | failed | | | |\n" for name in failed]
+    return f"{_wrap(run)}\n{_TIMINGS_HEAD}{''.join(rows)}"
 
 
 def _make_row(result: Result) -> str:
