@@ -1,18 +1,19 @@
 """Identifies the commit and the machine of a measurement, and writes it into a page."""
 
+import collections
 import os
 import pathlib
 import platform
 import re
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from tests import checkout
 
 RESULTS_VARIABLE = "RELEASE_RESULTS_CHECKOUT"
 RESULTS_ROOT = pathlib.Path(os.environ.get(RESULTS_VARIABLE, checkout.ROOT))
 """The checkout that receives results. The release tests run in temporary clones of it."""
-_RUN = re.compile(r"^- Commit (.*) ran on (.*)\.\n", re.MULTILINE)
+_RUN = re.compile(r"^- Commits? (.*) ran on (.*)\.\n", re.MULTILINE)
 
 
 def describe_commit() -> str:
@@ -27,8 +28,8 @@ def get_commit(folder: pathlib.Path) -> str:
 
 
 def has_local_changes() -> bool:
-    """Return whether any file except pages and results differs from the commit."""
-    return bool(_git("status", "--porcelain", "--", ":!*.md", ":!*.tsv"))
+    """Return whether any file except pages differs from the commit."""
+    return bool(_git("status", "--porcelain", "--", ":!*.md"))
 
 
 def describe_machine() -> str:
@@ -53,12 +54,21 @@ def write_row(page: pathlib.Path, name: str, cells: Sequence[str]) -> None:
     text, count = re.subn(pattern, lambda _: row, page.read_text())
     assert count == 1, f"{page} needs exactly one row for '{name}'."
 
-    runs = {*_RUN.findall(text), (commit, describe_machine())}
+    runs = [*_RUN.findall(text), (commit, describe_machine())]
     text = _RUN.sub("", text)
-    for run_commit, machine in sorted(runs):
-        if f"| {run_commit} |" in text:
-            text += f"- Commit {run_commit} ran on {machine}.\n"
-    page.write_text(text)
+    page.write_text(text + "".join(_list_machines(runs, text)))
+
+
+def _list_machines(runs: Sequence[tuple[str, str]], text: str) -> Iterator[str]:
+    """Yield one line for each machine, with its commits that still have a row."""
+    machines = collections.defaultdict(set)
+    for listed, machine in runs:
+        for commit in listed.split(", "):
+            if f"| {commit} |" in text:
+                machines[machine].add(commit)
+    for machine, commits in sorted(machines.items()):
+        noun = "Commit" if len(commits) == 1 else "Commits"
+        yield f"- {noun} {', '.join(sorted(commits))} ran on {machine}.\n"
 
 
 def _git(*arguments: str) -> str:

@@ -1,6 +1,6 @@
 """Stores the latest result of each case of the release tests in results.tsv.
 
-The file is committed, so that a run can continue on another machine.
+Git ignores the file. Copy it to continue a run on another machine.
 """
 
 import contextlib
@@ -12,7 +12,7 @@ import sys
 from collections.abc import Iterator
 from typing import NamedTuple
 
-FILE = "tests/release/results.tsv"
+FILE = "build/release/results.tsv"
 
 
 class Result(NamedTuple):
@@ -77,6 +77,7 @@ def reset(root: pathlib.Path, suite: str, cases: list[str]) -> None:
 def edit(root: pathlib.Path) -> Iterator[Results]:
     """Yield the stored results, and save them atomically. Other writers wait."""
     path = root / FILE
+    path.parent.mkdir(parents=True, exist_ok=True)
     lock = os.open(path.parent, os.O_RDONLY)
     try:
         fcntl.flock(lock, fcntl.LOCK_EX)

@@ -51,7 +51,7 @@ class Repository:
 
     def commit(self):
         self.git("add", "--all")
-        self.git("commit", "--message=Change")
+        self.git("commit", "--allow-empty", "--message=Change")
         return self.git("rev-parse", "--short=8", "HEAD")
 
     def run(self, *arguments, **plans):
@@ -82,7 +82,7 @@ class Repository:
 def repository(tmp_path):
     repository = Repository(tmp_path)
     root = repository.root
-    ignore = shutil.ignore_patterns("results.tsv", "__pycache__")
+    ignore = shutil.ignore_patterns("__pycache__")
     shutil.copytree(
         checkout.ROOT / "tests/release", root / "tests/release", ignore=ignore
     )
@@ -104,6 +104,7 @@ def test_only_a_failed_case_runs_again_and_each_result_names_its_commit(reposito
     assert failed.returncode == 1
     assert "failed: tests/test_cases.py::test_second" in failed.stdout
     assert "the cause" in log.read_text()
+    assert repository.git("status", "--porcelain") == ""
 
     fix = repository.commit()
     resumed = repository.run()
@@ -192,6 +193,7 @@ def test_a_path_must_be_a_file_or_folder_of_the_suite(repository, path):
 @pytest.mark.parametrize("line", ["=======", "small\ta\tpassed\t1234\t0\t0"])
 def test_a_badly_merged_line_is_named(repository, line):
     file = repository.root / results.FILE
+    file.parent.mkdir(parents=True)
     file.write_text(f"heading\nsmall\ta\tfailed\t1234\t0\t1\n\n{line}\n")
 
     with pytest.raises(SystemExit, match=r"results\.tsv:4: "):
@@ -224,20 +226,23 @@ def test_a_file_that_cannot_be_collected_fails_the_run(repository):
     assert "No module named 'missing_module'" in run.stderr
 
 
-def test_a_page_lists_the_machine_of_each_commit_in_its_rows(tmp_path, monkeypatch):
+def test_a_page_lists_each_machine_once_with_the_commits_in_its_rows(
+    tmp_path, monkeypatch
+):
     page = tmp_path / "page.md"
-    page.write_text("| a | 1 | unknown |\n| b | 2 | unknown |\n")
+    page.write_text(
+        "| a | 1 | 1111 |\n| b | 2 | 2222 |\n| c | 3 | 4444 |\n"
+        "- Commits 1111, 2222 ran on 2 cores.\n- Commit 4444 ran on 8 cores.\n"
+    )
     monkeypatch.setattr(measurement, "describe_machine", lambda: "2 cores")
+    monkeypatch.setattr(measurement, "describe_commit", lambda: "3333")
 
-    for name, commit in [("a", "1111"), ("b", "2222"), ("a", "3333")]:
-        monkeypatch.setattr(
-            measurement, "describe_commit", lambda commit=commit: commit
-        )
-        measurement.write_row(page, name, ["7"])
+    measurement.write_row(page, "a", ["7"])
 
     assert page.read_text().splitlines() == [
         "| a | 7 | 3333 |",
-        "| b | 7 | 2222 |",
-        "- Commit 2222 ran on 2 cores.",
-        "- Commit 3333 ran on 2 cores.",
+        "| b | 2 | 2222 |",
+        "| c | 3 | 4444 |",
+        "- Commits 2222, 3333 ran on 2 cores.",
+        "- Commit 4444 ran on 8 cores.",
     ]
