@@ -89,13 +89,17 @@ def list_unknown_messages():
 
 
 def list_missing_pages():
-    """List the pages that the source refers to and that do not exist."""
+    """List the pages and headings that the source refers to and that do not exist."""
     folders = ("azure_swarm", "components", "sandbox", "stacks", "tools")
     texts = [
         file.read_text() for folder in folders for file in (ROOT / folder).rglob("*.py")
     ]
-    named = {name for text in texts for name in re.findall(r"docs/[\w/-]+\.md", text)}
-    return sorted(named - {*manual.PAGES})
+    named = {
+        name
+        for text in texts
+        for name in re.findall(r"docs/[\w/-]+\.md(?:#[\w-]+)?", text)
+    }
+    return sorted(name for name in named if not link_exists("README.md", name))
 
 
 def read_row(stack):
@@ -140,12 +144,34 @@ def test_links_lead_to_files_and_headings(page):
     assert list_broken_links(page) == []
 
 
-def test_the_readme_leads_to_every_page():
-    linked = re.findall(r"\]\((docs/[\w-]+\.md)", manual.read_page("README.md"))
-    pages = {page for page in manual.PAGES if posixpath.dirname(page) == "docs"}
+def test_the_index_leads_to_every_page():
+    linked = re.findall(r"\]\(([\w-]+\.md)", manual.read_page("docs/README.md"))
+    pages = {file.name for file in ROOT.glob("docs/*.md")}
 
-    # This one describes the wheel.
-    assert pages - {*linked} == {"docs/package.md"}
+    assert "](docs/README.md)" in manual.read_page("README.md")
+    # package.md describes the wheel.
+    assert pages - {*linked} == {"README.md", "package.md"}
+
+
+def test_only_the_upgrade_guide_and_the_reference_describe_the_older_defaults():
+    older = re.compile(
+        r"defaults_?version[`:\s]+1|\bversion\s1\b(?!\.\d)", re.IGNORECASE
+    )
+
+    pages = {
+        file.name for file in ROOT.glob("docs/*.md") if older.search(file.read_text())
+    }
+
+    # The inputs in components.md have the descriptions of the settings.
+    assert pages == {"upgrade.md", "settings.md", "components.md"}
+
+
+def test_the_commands_that_are_said_to_have_no_make_target_have_none():
+    sentence = re.search(r".*have no target", manual.read_page("docs/install.md"))[0]
+    named = set(re.findall(r"`(\w+)`", sentence))
+
+    assert named
+    assert named <= {*commands.list_names()} - {*offers.read_help(ROOT)}
 
 
 def test_the_makefile_has_every_command():
