@@ -179,9 +179,9 @@ def report(
         pulumi.warn(f"The rollback of service '{name}' ends, {reason}.", stack)
         return
     if name in update.with_earlier_code:
-        pulumi.warn(
-            f"Service '{name}' keeps its image, so its rollback is unfinished.", stack
-        )
+        command = stored.suggest_deployment(env_values.make_hints())
+        text = f"Service '{name}' keeps its image, so its rollback is unfinished."
+        pulumi.warn(f"{text} To deploy a complete release, run '{command}'.", stack)
         return
     state = f"stays rolled back to release {hold.release}"
     if hold.is_suspended and not spec.is_on_every_node:

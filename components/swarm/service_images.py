@@ -182,6 +182,7 @@ class ServiceImages:
         stored = self._update.record
         name = self._model.services[service]["Name"]
         # Pulumi repeats a failed job, and with its failed image it would fail again.
+        # `_observe_kept` cannot see that failure once the job's tasks are gone with their node.
         working = stored.list_working(name)
         if deployed.is_job and name in stored.failed and working:
             return working[0].image

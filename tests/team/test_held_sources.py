@@ -1,8 +1,12 @@
 """A rollback holds a source, for every service and job that is built from it."""
 
+from unittest import mock
+
 import pytest
 
 from azure_swarm.engine_api import Service
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.services import failed_runs
 from azure_swarm.releases import holds, record, versions
 from tests.team import notes, one_source, released_version
 from tests.team.lab import FAST
@@ -96,6 +100,40 @@ def test_new_code_does_not_start_without_its_held_migration(fast_lab):
 
 
 @pytest.mark.long
+def test_new_code_may_start_after_a_held_migration_that_has_succeeded(fast_lab):
+    team = Team(fast_lab)
+    team.edit("api", image="api:1", depends_on=team.services["web"]["depends_on"])
+    team.release("v1", "v2")
+    team.ada.must("rollback --yes")
+    team.edit("api", image="api:2")
+
+    team.ada.must("up --yes")
+
+    assert (team.migrations, team.serving()) == (["v1", "v2"], {"v1", "api:2=first"})
+
+
+def test_a_job_that_cannot_be_stopped_does_not_keep_the_bad_code_running(fast_lab):
+    team = Team(fast_lab)
+    team.edit("migrate", restart="on-failure")
+    team.edit("api", image="api:1", depends_on=team.services["web"]["depends_on"])
+    team.release("v1")
+    team.commit("v2")
+    team.fail_migration("v2")
+    assert team.ada.run("up --yes").code
+    error = kit.ResourceError("update out of sequence")
+
+    with mock.patch.object(failed_runs, "end_retries", side_effect=error):
+        failed = team.ada.run("rollback --yes")
+
+    assert (failed.code, fast_lab.running()["worker"]) == (1, "v1")
+    assert "'notes_migrate' may still be retrying" in failed.text
+    team.ada.must("rollback --yes")
+    assert Service(fast_lab.specs()["notes_migrate"]).tasks.high == 0
+    # The unchanged `api` does not need the held job.
+    team.ada.must("up --yes")
+
+
+@pytest.mark.long
 def test_a_fix_under_the_same_tag_releases_the_migration(fast_lab):
     app = {"image": "app:main", "deploy": FAST}
     job = {"image": "migrator:main", "deploy": {"mode": "replicated-job"}}
@@ -156,6 +194,24 @@ def test_a_rolled_back_variable_does_not_return_with_a_promotion(fast_lab):
     team.edit("worker", deploy=FAST | {"replicas": 2})
 
     team.promote("v1")
+
+    assert "MODE=typo" not in Service(fast_lab.specs("prod")["notes_web"]).environment
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("protection", ["earlier checkout", "rollback in prod"])
+def test_a_variable_that_cannot_return_does_not_block_a_promotion(fast_lab, protection):
+    team = Team(fast_lab, STACKS)
+    team.promote("v1")
+    bob = team.ada.clone("bob")
+    team.edit("web", environment={"MODE": "typo"})
+    team.promote("v1")
+    team.ada.must("rollback -s test --yes")
+    if protection == "rollback in prod":
+        bob.pull(team.ada)
+        bob.must("rollback -s prod --yes")
+
+    bob.must(PROMOTE)
 
     assert "MODE=typo" not in Service(fast_lab.specs("prod")["notes_web"]).environment
 

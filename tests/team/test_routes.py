@@ -300,9 +300,12 @@ def test_a_rollback_that_cannot_move_its_route_leaves_code_and_port(fast_lab):
     fast_lab.fails = lambda container: False
     kept = ada.must("up --keep-images --yes")
 
-    assert "its rollback is unfinished" in kept.text
+    assert "unfinished. To deploy a complete release, run 'azure-swarm up" in kept.text
     assert fast_lab.running()["web"] == "v2"
     assert restored == proxy.request(fast_lab, _URL) == ("notes_web:81", set())
+    ada.must("up --yes")
+    assert fast_lab.running()["web"] == "v1"
+    assert proxy.request(fast_lab, _URL) == ("notes_web:80", set())
 
 
 @pytest.mark.long

@@ -1,7 +1,7 @@
 """Chooses the images that `promote` takes from a release of another stack."""
 
 import itertools
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 
 from azure_swarm import compose, operate, pulumi_files
 from azure_swarm.engine_api import databases
@@ -48,6 +48,11 @@ def make_promotion(
     if stack.defaults.pins_tags:
         pulled = _list_pulled(source_record, release, database_images)
     untested = list_untested(written, release)
+    codes = {
+        version.digest: version.code
+        for known in source_record.releases
+        for version in known.services.values()
+    }
     return record.Promotion(
         stack=source.name,
         release=release.number,
@@ -58,33 +63,21 @@ def make_promotion(
         superseded=_list_configured_digests(stack, stored),
         is_detached=check_detached(stack, source),
         applications=release.applications,
-        sources={
-            digests[name]: _identify(
-                digests[name], source_record, stored.holds.values()
-            )
-            for name in built
-        },
+        sources={digests[one]: _identify(digests[one], codes, stored) for one in built},
     )
 
 
-def _identify(
-    digest: str, source_record: record.Record, holds: Iterable[record.Hold]
-) -> str:
+def _identify(digest: str, codes: Mapping[str, str], stored: record.Record) -> str:
     """Return the source of a promoted image: its digest, and the hash of its source code.
 
     A hold may know its rejected images only by digest. Those of the same code come in between.
     """
-    codes = {
-        version.digest: version.code
-        for release in source_record.releases
-        for version in release.services.values()
-    }
     code = codes.get(digest)
     if not code:
         return digest
     rejected = set()
     is_untracked = []
-    for hold in holds:
+    for hold in stored.holds.values():
         if same := [one for one in hold.rejected if codes.get(one.digest) == code]:
             rejected |= {one.digest for one in same if not one.code}
             has_code = codes.get(hold.target.digest) == code

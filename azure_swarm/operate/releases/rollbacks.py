@@ -6,20 +6,11 @@ rollback finishes it.
 """
 
 import asyncio
-import math
 from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.engine_api import (
-    ApiObject,
-    Service,
-    automation,
-    names,
-    one_off_jobs,
-    rollout_status,
-    routing,
-)
+from azure_swarm.engine_api import ApiObject, Service, names, one_off_jobs, routing
 from azure_swarm.operate import terminal
 from azure_swarm.operate.hosts import data_guard
 from azure_swarm.operate.releases import rollback_plans
@@ -27,7 +18,7 @@ from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm import options
-from azure_swarm.providers.swarm.services import convergence
+from azure_swarm.providers.swarm.services import convergence, failed_runs
 from azure_swarm.providers.swarm.transport.hosts import EngineError, Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -122,8 +113,13 @@ class Rollback:
         errors = {}
 
         async def update(hosts: Hosts) -> None:
+            client = self._open(hosts).get()
             for name in self._jobs:
-                await _end_retries(self._open(hosts).get(), entries[name]["id"])
+                try:
+                    run = await convergence.read_service(client, entries[name]["id"])
+                    await failed_runs.end_retries(client, *run)
+                except kit.ResourceError as error:
+                    errors[name] = f"Job '{name}' may still be retrying. {error}"
             async with self._stack.cloud.open_manager() as azure:
                 provider = service_type.Service(
                     self._open(hosts), snapshots.Precaution(azure)
@@ -227,16 +223,6 @@ class Rollback:
         if place := state.find_disk(self._stack.export):
             wanted["snapshotDiskId"] = place["diskId"]
         await provider.update(context, entry["id"], live, wanted)
-
-
-async def _end_retries(client: SwarmClient, job_id: str) -> None:
-    """Stop a failed job whose restart policy would repeat its rejected version forever."""
-    job, tasks, nodes = await convergence.read_service(client, job_id)
-    run = rollout_status.judge(job, tasks, nodes)
-    is_failing = run.failures and run.verdict is not rollout_status.Verdict.DONE
-    if is_failing and automation.count_attempts(job["Spec"]) == math.inf:
-        mode = one_off_jobs.scale(job["Spec"]["Mode"], 0)
-        await client.change(f"/services/{job_id}", lambda spec: spec.update(Mode=mode))
 
 
 def _make_context(service: release_state.Entry) -> kit.Context:

@@ -1,4 +1,4 @@
-"""Stops a failed job run whose tasks would otherwise trigger each other's restart endlessly.
+"""Stops a failed job run whose tasks would otherwise restart endlessly.
 
 The swarm's leader does the same for scheduled jobs (docs/adr/automation.md).
 """
@@ -7,7 +7,14 @@ import math
 from collections.abc import Sequence
 from typing import Any
 
-from azure_swarm.engine_api import ApiObject, Service, automation, constraints
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    automation,
+    constraints,
+    one_off_jobs,
+    rollout_status,
+)
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 
@@ -27,6 +34,21 @@ async def end(
         await client.change(path, _allow_no_task)
     elif Service(spec).mode == "GlobalJob" and len(nodes) > 1:
         await client.change(path, _allow_no_node)
+
+
+async def end_retries(
+    client: SwarmClient,
+    job: ApiObject,
+    tasks: Sequence[ApiObject],
+    nodes: Sequence[ApiObject],
+) -> None:
+    """Give a failing job zero replicas if its restart policy retries forever."""
+    run = rollout_status.judge(job, tasks, nodes)
+    is_failing = run.failures and run.verdict is not rollout_status.Verdict.DONE
+    if is_failing and automation.count_attempts(job["Spec"]) == math.inf:
+        mode = one_off_jobs.scale(job["Spec"]["Mode"], 0)
+        path = f"/services/{job['ID']}"
+        await client.change(path, lambda spec: spec.update(Mode=mode))
 
 
 def _allow_no_task(spec: dict[str, Any]) -> None:
