@@ -275,6 +275,20 @@ def test_a_stack_with_one_host_has_a_data_disk_that_can_change_zones(notes, stac
     assert disk.inputs["sku"]["name"].endswith("_ZRS")
 
 
+def test_prod_has_a_manager_in_each_zone_and_a_zone_redundant_disk_and_ip(notes):
+    deployed = scaffold.deploy(notes / "deploy", "prod")
+
+    machines = deployed.all("azure-native:compute:VirtualMachine")
+    addresses = deployed.all("azure-native:network:PublicIPAddress")
+    disk = deployed.one("azure-native:compute:Disk")
+    machine_zones = sorted(each.inputs.get("zones", []) for each in machines)
+    address_zones = sorted(each.inputs.get("zones", []) for each in addresses)
+    # The jump host, its IP address and that of the NAT gateway have no zone.
+    assert machine_zones == [[], ["1"], ["2"], ["3"]]
+    assert address_zones == [[], [], ["1", "2", "3"]]
+    assert disk.inputs["sku"]["name"] == "Premium_ZRS"
+
+
 def test_missing_values_come_with_their_commands(risky):
     _, report = risky
 
