@@ -2,9 +2,20 @@
 
 import json
 import os
+import re
 import select
+import shutil
 import sys
+import textwrap
 from typing import IO
+
+_PROGRAM = r"(?:\S*azure-swarm|make|pulumi|sandbox/run|az|docker|curl|git|gh|sudo) "
+# A command in quotes, a command that ends the line, or a row of a table.
+_UNBREAKABLE = re.compile(
+    rf"'{_PROGRAM}(?:(?!'{_PROGRAM}).)*'(?!\w)"
+    rf"|(?:^|(?<=: ))(?:> |{_PROGRAM}).*|(?<=run: ).*"
+    r"|^.*  .*"
+)
 
 
 def show(line: str) -> None:
@@ -12,9 +23,43 @@ def show(line: str) -> None:
     print(line, flush=True)
 
 
+def say(text: str) -> None:
+    """Print sentences of a command's result, wrapped on a terminal."""
+    show(fit(text))
+
+
 def log(sentence: str) -> None:
     """Print progress or advice to stderr, keeping it separate from the command's result."""
-    print(sentence, file=sys.stderr, flush=True)
+    text = fit(sentence) if sys.stderr.isatty() else sentence
+    print(text, file=sys.stderr, flush=True)
+
+
+def is_interactive() -> bool:
+    """True if stdout is a person's terminal, rather than a pipe or a CI log."""
+    is_plain = os.environ.get("CI") or os.environ.get("TERM") == "dumb"
+    return sys.stdout.isatty() and not is_plain
+
+
+def fit(text: str) -> str:
+    """Wrap a text to the width of the terminal. In a pipe, lines stay whole for `grep`."""
+    return wrap(text, shutil.get_terminal_size().columns) if is_interactive() else text
+
+
+def wrap(text: str, width: int) -> str:
+    """Break long lines between words, but not within a command, which must stay copyable."""
+    lines = []
+    for line in text.split("\n"):
+        words = line.lstrip()
+        indent = line.removesuffix(words)
+        wrapped = textwrap.fill(
+            indent + _UNBREAKABLE.sub(lambda part: part[0].replace(" ", "\0"), words),
+            max(width, 1),
+            subsequent_indent=indent,
+            break_long_words=False,
+            break_on_hyphens=False,
+        )
+        lines.append(wrapped.replace("\0", " "))
+    return "\n".join(lines)
 
 
 def copy_to_stdout(pipe: IO[bytes]) -> None:

@@ -4,7 +4,7 @@ from azure_swarm import operate
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.azure import shortages
 from azure_swarm.operate.deployment import outcomes
-from azure_swarm.operate.display import runners, screen
+from azure_swarm.operate.display import runners
 from azure_swarm.operate.releases import rollback_plans
 from azure_swarm.operate.stack import pulumi_cli, release_state, state
 from azure_swarm.operate.stacks import Stack
@@ -23,7 +23,7 @@ def show(
         _suggest_alternatives(stack, report)
         _show_failed_services(stack, report)
     else:
-        terminal.log(screen.fit(runner.describe_failure("update")))
+        terminal.log(runner.describe_failure("update"))
         _suggest_alternatives(stack, report)
         _show_running(stack)
         _suggest_retry(stack, request, runner)

@@ -48,7 +48,7 @@ class Summary:
         code = self._run("preview", *options).code
         if code:
             # A pull request comment quotes stdout.
-            terminal.show(screen.fit(self.describe_failure("preview")))
+            terminal.say(self.describe_failure("preview"))
         return code
 
     def update(self, options: Sequence[str]) -> pulumi_cli.Report:

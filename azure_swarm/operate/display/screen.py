@@ -4,19 +4,17 @@ import collections
 import contextlib
 import dataclasses
 import os
-import re
-import shutil
 import sys
-import textwrap
 import time
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple, Protocol
+
+from azure_swarm.operate import terminal
 
 _LABEL_WIDTH = 10
 _INDENT = " " * _LABEL_WIDTH
 _REMINDER_SECONDS = 30.0
 _MOST_ACTIVITIES = 8
-_COMMAND = re.compile(r"('|: )(azure-swarm|make|pulumi|sandbox/run|az|docker) ")
 _STYLES = {
     "Failed": "bold red",
     "Delete": "bold red",
@@ -115,7 +113,7 @@ class LiveScreen:
         self._live.start()
 
     def add(self, row: Row) -> None:
-        wrapped = _wrap(row.text, self._console.width - _LABEL_WIDTH)
+        wrapped = terminal.wrap(row.text, self._console.width - _LABEL_WIDTH)
         text = self._console.render_str(str(Row(row.label, wrapped)))
         text.stylize(_STYLES.get(row.label, "bold"), 0, len(row.label))
         with _survive_closed_output():
@@ -148,35 +146,7 @@ class LiveScreen:
 
 def open_screen() -> Screen:
     """Return the screen that suits stdout."""
-    return LiveScreen() if _is_terminal() else PlainScreen()
-
-
-def fit(text: str) -> str:
-    """Wrap a text to the width of the terminal. In a pipe, lines stay whole for `grep`."""
-    return _wrap(text, shutil.get_terminal_size().columns) if _is_terminal() else text
-
-
-def _is_terminal() -> bool:
-    is_plain = os.environ.get("CI") or os.environ.get("TERM") == "dumb"
-    return sys.stdout.isatty() and not is_plain
-
-
-def _wrap(text: str, width: int) -> str:
-    """Break long lines between words, and keep their indentation.
-
-    A line with a command stays whole, so that the command can be copied.
-    """
-    lines = []
-    for line in text.splitlines():
-        wrapped = textwrap.fill(
-            line,
-            max(width, 1),
-            subsequent_indent=line.removesuffix(line.lstrip()),
-            break_long_words=False,
-            break_on_hyphens=False,
-        )
-        lines.append(line if _COMMAND.search(line) else wrapped)
-    return "\n".join(lines)
+    return LiveScreen() if terminal.is_interactive() else PlainScreen()
 
 
 @contextlib.contextmanager

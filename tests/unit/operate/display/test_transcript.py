@@ -64,7 +64,8 @@ def test_a_terminal_wraps_sentences_but_not_commands(capsys, monkeypatch):
     assert capsys.readouterr().out.splitlines() == [
         "Note      This sentence needs",
         "          two rows.",
-        "          Run 'azure-swarm up -s prod --cloud azure'.",
+        "          Run",
+        "          'azure-swarm up -s prod --cloud azure'.",
     ]
 
 

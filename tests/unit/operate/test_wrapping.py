@@ -1,0 +1,29 @@
+"""A terminal wraps sentences, and leaves commands and tables whole."""
+
+import pytest
+
+from azure_swarm.operate import terminal
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ["Run", "'make up STACK=prod'", "to fix the stack's", "hosts."],
+        ["Run", "'make run COMMAND='a b' STACK=prod'", "or", "'make up STACK=prod'."],
+        ["To use it, run:", "cd deploy && pulumi config set a b"],
+        ["  > azure-swarm logs --service web"],
+        ["  curl --cacert ca.pem https://acme.com"],
+        ["notes_web  59ee21c96ad3  10 minutes"],
+    ],
+)
+def test_lines_break_only_outside_commands_and_tables(lines):
+    assert terminal.wrap(" ".join(lines), 20).splitlines() == lines
+
+
+def test_a_pipe_receives_whole_lines(capsys):
+    sentence = "word " * 40 + "end."
+
+    terminal.say(sentence)
+    terminal.log(sentence)
+
+    assert capsys.readouterr() == (f"{sentence}\n", f"{sentence}\n")
