@@ -52,8 +52,9 @@ def wrap(text: str, width: int) -> str:
         words = line.lstrip()
         indent = line.removesuffix(words)
         wrapped = textwrap.fill(
-            indent + _UNBREAKABLE.sub(lambda part: part[0].replace(" ", "\0"), words),
+            _UNBREAKABLE.sub(lambda part: part[0].replace(" ", "\0"), words),
             max(width, 1),
+            initial_indent=indent,
             subsequent_indent=indent,
             break_long_words=False,
             break_on_hyphens=False,
