@@ -76,10 +76,10 @@ def find_edit(key: str, value: object) -> str | None:
 
 
 def make_update_command(commands: hints.Hints, key: str, value: int) -> str:
-    """Return the command line that deploys a new value of a setting or an input."""
+    """Return the command line that deploys a setting or an input without releasing code."""
     if edit := find_edit(key, value):
-        return f"{commands.make('up')}  # First {edit}."
-    return f"{commands.configure(key, str(value))} && {commands.make('up')}"
+        return f"{commands.repair}  # First {edit}."
+    return f"{commands.configure(key, str(value))} && {commands.repair}"
 
 
 @functools.cache

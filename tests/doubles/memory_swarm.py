@@ -166,8 +166,11 @@ class Swarm:
         self._elect()
         for node_id, node in self.nodes.items():
             if self.has_leader():
-                node["consensus"] = node["Spec"]["Role"] == "manager"
-                if machine := self.machine_of(node_id):
+                machine = self.machine_of(node_id)
+                # A node joins the consensus by its own request, so it must be alive.
+                can_vote = node["consensus"] or machine is not None
+                node["consensus"] = can_vote and node["Spec"]["Role"] == "manager"
+                if machine:
                     machine.disk_key = self.unlock_key if node["consensus"] else ""
                     if machine.starting:
                         machine.starting -= 1

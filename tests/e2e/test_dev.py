@@ -115,10 +115,10 @@ def test_after_a_sleep_of_months_a_wake_and_an_up_bring_everything_back(dev):
     dev.make("sleep")
 
     output = dev.make("wake", check=False)
-    dev.make("up")
+    dev.make("up", "KEEP_IMAGES=1")
 
     assert (
-        "expired while they were stopped. Run 'make up' to join them to the swarm again"
+        "expired while they were stopped. Run 'make up KEEP_IMAGES=1' to join them"
         in output
     )
     assert dev.swarm_id() == before

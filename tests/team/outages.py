@@ -1,10 +1,16 @@
-"""Hosts of a lab that stop, hang, or lose their zone, and Azure's power operations on them."""
+"""Hosts of a lab that stop, hang, or lose their zone, and the operations that repair them."""
 
 import json
+import time
+from unittest import mock
 
 from azure_swarm.boot import host_names
+from azure_swarm.engine_api import disk as data_disk
 from azure_swarm.operate import clouds
-from azure_swarm.operate.health import inspection
+from azure_swarm.operate.access import openssh
+from azure_swarm.operate.health import endpoints, inspection
+from azure_swarm.operate.hosts import recovery
+from azure_swarm.providers.swarm.transport import manager_errors
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from azure_swarm.sandbox import driver, store, topology
 from azure_swarm.sandbox.types import disks
@@ -24,6 +30,7 @@ class Outages:
         self.unreachable = set()
         self.operations = []
         """Azure's successful power operations, such as `start manager-0`."""
+        self._used_gib = 0
         reach = labs.Machines._reach
 
         def reach_unless_down(machines, host):
@@ -41,6 +48,8 @@ class Outages:
         monkeypatch.setattr(clouds.Azure, "list_stopped", self._list_stopped)
         monkeypatch.setattr(driver.Driver, "start_machines", self._start)
         monkeypatch.setattr(driver.Driver, "stop_machines", self._stop)
+        monkeypatch.setattr(openssh, "run", self._run_ssh)
+        self._support_doctor(monkeypatch)
 
     def find_record(self, name):
         """Return Azure's record of a host's VM."""
@@ -82,9 +91,87 @@ class Outages:
             self.machines.volumes.lose(record.name)
             del self.machines.all[record.name]
 
+    def delete_disk(self):
+        async def detach():
+            self.machines.volumes.detach()
+
+        self._lab.wait_for(detach())
+        self.machines.volumes.disk.clear()
+        self._records.remove(self.disk.id)
+
+    def delete_group(self):
+        self.delete_disk()
+        for host in list(self.machines.all):
+            self.delete(host_names.strip_generation(host))
+        for record in self._records.list_in("notes-dev-net"):
+            self._records.remove(record.id)
+
+    def fill_disk(self):
+        """Let the storage host report that the data disk's current size is used up."""
+        self._used_gib = self.disk.inputs["diskSizeGB"]
+
+    def lock(self, name):
+        """Restart the engine of a manager with autolock."""
+        self.machines.restart(self.find_record(name).name)
+        self._lab.wait_for(self._let_managers_notice())
+
+    def expire(self, name):
+        """Stop a host until its swarm certificate has expired."""
+        self.stop(name)
+        self.machines.expire(self.find_record(name).name)
+
+    @property
+    def disk(self):
+        """Azure's record of the data disk."""
+        (record,) = self._records.list_of(topology.DISK)
+        return record
+
     @property
     def _records(self):
         return store.Store(self._lab._records)
+
+    def _support_doctor(self, monkeypatch):
+        """Let hosts return health reports, and skip the checks that need a network."""
+        run = labs.Machines.run
+
+        async def run_or_report(machines, host, command, **options):
+            if command == "date +%s.%N":
+                machines._reach(host)
+                return str(time.time())
+            if 'doctor "$3"' not in command:
+                return await run(machines, host, command, **options)
+            if not self._used_gib or host != machines.volumes.mounted_on:
+                return "{}"
+            share = self._used_gib / self.disk.inputs["diskSizeGB"]
+            return json.dumps({"disks": {data_disk.FOLDER: share}})
+
+        find_nothing = mock.AsyncMock(return_value={})
+        monkeypatch.setattr(labs.Machines, "run", run_or_report)
+        monkeypatch.setattr(endpoints, "probe_all", find_nothing)
+        monkeypatch.setattr(inspection, "_list_refused_logins", find_nothing)
+
+    def _run_ssh(self, _environment, host, command):
+        self._lab.wait_for(self._run_swarm_command(host, command))
+        self._lab.wait_for(self._let_managers_notice())
+        return 0
+
+    async def _run_swarm_command(self, host, command):
+        """Leave the swarm, or restore its quorum. tests/day_two does both on real hosts."""
+        engine = await self.machines.engine(host)
+        if command.removesuffix(" --force") == "docker swarm leave":
+            query = {"force": json.dumps(command.endswith("--force"))}
+            await engine.request("POST", "/swarm/leave", query=query)
+            return
+
+        machine = self.machines.all[host]
+        assert not machine.disk_key, "Docker cannot force a new cluster with autolock."
+        if machine.state == "error":
+            assert command == recovery.make_renewal_command(machine.address)
+        else:
+            assert command == manager_errors.make_recovery_command(machine.address)
+        machine.state = "active"
+        for node_id, node in machine.swarm.nodes.items():
+            node["consensus"] = node_id == machine.node_id
 
     def _cut_power(self, name):
         host = self.find_record(name).name

@@ -141,7 +141,8 @@ def test_an_own_program_is_not_told_to_change_its_config(folder):
     commands = hints.Hints(program=hints.SCRIPT)
 
     assert wording.make_update_command(commands, "storageDiskGib", 64) == (
-        "azure-swarm up  # First set the input storage_disk_gib to 64 in your program."
+        "azure-swarm up --keep-images  "
+        "# First set the input storage_disk_gib to 64 in your program."
     )
 
 

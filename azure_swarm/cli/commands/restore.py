@@ -57,10 +57,9 @@ def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:
 
             machine_id = await ManagedDisk(azure, place["diskId"]).find_machine()
             if machine_id.lower() != place["machineId"].lower():
-                up = stack.hints.make("up")
                 raise operate.ToolError(
                     f"The data disk is not attached to {place['host']}: "
-                    f"run '{up}' first."
+                    f"run '{stack.hints.repair}' first."
                 )
             if not backup and not await host.list_places([source]):
                 raise operate.ToolError(f"The data disk has no folder '{source}'.")

@@ -82,7 +82,7 @@ def finish(stack: Stack) -> None:
         raise operate.ToolError(
             f"The rotation is not finished: {', '.join(unfinished)} may still accept "
             f"the old key. Run '{stack.hints.make('rotate-keys')}' or "
-            f"'{stack.hints.make('up')}' to continue. If a host was deleted, run "
+            f"'{stack.hints.repair}' to continue. If a host was deleted, run "
             f"'{stack.hints.make('refresh')}' first."
         )
     stack.replace_state(export, key_overlap.end(export, access))

@@ -141,7 +141,7 @@ def sleep(stack: Stack) -> list[str]:
         if any(map(state.is_ours, state.list_protected(cluster.export))):
             raise operate.ToolError(
                 f"Stack {stack.name} is protected. "
-                f"Set protect to false, and run '{stack.hints.make('up')}' first."
+                f"Set protect to false, and run '{stack.hints.repair}' first."
             )
     part = f"cluster {stack.cluster} of " if stack.cluster else ""
     question = (

@@ -151,7 +151,7 @@ class Managers:
         if expired:
             raise operate.ToolError(
                 f"The certificates of {', '.join(expired)} expired while they were stopped. "
-                f"Run '{self._hints.make('up')}' to join them to the swarm again."
+                f"Run '{self._hints.repair}' to join them to the swarm again."
             )
 
     async def start_services(
@@ -239,7 +239,7 @@ class Managers:
         return (
             f"\n{name} is pinned to {host}, which is down and stores {paths}. If those files "
             f"are disposable, {removals}{homes.advise_ephemeral(paths)}, "
-            f"and run '{self._hints.make('up', KEEP_IMAGES=True)}'."
+            f"and run '{self._hints.repair}'."
         )
 
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 
+from azure_swarm import hints
 from azure_swarm.providers import kit
 
 UNREACHABLE = "cannot be reached"
@@ -54,7 +55,7 @@ def make_quorum_lost(
         f"The swarm has lost its quorum ({listed}). "
         "Tasks keep running, but nothing can be changed. Bring another manager back. "
         f"If the other managers are permanently lost, run '{command}' on {survivor}, "
-        "then run 'refresh' and 'up'. With autolock, Docker refuses that command, "
+        f"then run '{hints.current().recreate}'. With autolock, Docker refuses that command, "
         "and 'azure-swarm doctor' prints the alternative."
     )
 

@@ -240,7 +240,7 @@ class SwarmClient:
         )
         if locked:
             self._absence = SwarmLocked(
-                f"The swarm is locked until an 'up' unlocks {', '.join(locked)}."
+                f"The swarm is locked until 'unlock' or 'up' unlocks {', '.join(locked)}."
             )
         elif self._leaderless:
             self._absence = make_quorum_lost(states, self._leaderless)

@@ -4,6 +4,7 @@ import math
 from collections.abc import Collection, Mapping
 from typing import Any
 
+from azure_swarm import hints
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import constraints
 from azure_swarm.engine_api.nodes import LocalState, Role, read_node
@@ -193,7 +194,7 @@ class Swarm(kit.ResourceType):
                 names = ", ".join(node.hostname or node.node_id for node in leftovers)
                 context.info(
                     f"The swarm still lists {names}, but their VMs no longer exist. "
-                    "Run 'up' to remove these nodes."
+                    f"Run '{hints.current().repair}' to remove these nodes."
                 )
             ready = filter(constraints.is_ready, listed)
             leaving = data_loss.list_leaving(ready, state.get(_LEAVING, ()), hosts)

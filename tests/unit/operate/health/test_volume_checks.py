@@ -34,7 +34,7 @@ def test_a_full_disk_is_to_grow():
     assert examine(hosts=hosts, desired=desired) == [
         (
             "The data disk is 90% full.",
-            "sandbox/run pulumi config set storageDiskGib 128 -s dev && make up",
+            "sandbox/run pulumi config set storageDiskGib 128 -s dev && make up KEEP_IMAGES=1",
         )
     ]
 

@@ -380,7 +380,7 @@ def test_a_protected_stack_is_not_stopped(switch):
 
     with pytest.raises(
         operate.ToolError,
-        match=r"Stack dev is protected\. Set protect to false, and run 'make up' first",
+        match=r"Stack dev is protected\. Set protect to false, and run 'make up KEEP_IMAGES=1'",
     ):
         sleep.run(open_stack(make_stack(protected)))
 

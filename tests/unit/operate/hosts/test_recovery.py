@@ -45,7 +45,7 @@ def test_the_only_manager_gets_a_new_certificate_and_workers_join_again_with_an_
     assert machines.all["manager-0"].state == "active"
     assert str(caught.value) == (
         "The certificates of worker-0, worker-1 expired while they were stopped. "
-        "Run 'make up' to join them to the swarm again."
+        "Run 'make up KEEP_IMAGES=1' to join them to the swarm again."
     )
 
 

@@ -174,5 +174,5 @@ def test_a_refresh_keeps_a_locked_swarm():
             provider.read(kept)
         assert (
             str(caught.value)
-            == "The swarm is locked until an 'up' unlocks manager-0, manager-1, manager-2."
+            == "The swarm is locked until 'unlock' or 'up' unlocks manager-0, manager-1, manager-2."
         )

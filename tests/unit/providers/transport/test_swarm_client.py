@@ -119,7 +119,8 @@ LOST = (
     "Tasks keep running, but nothing can be changed. Bring another manager back. "
     "If the other managers are permanently lost, run 'docker swarm init "
     "--force-new-cluster --advertise-addr 10.0.0.12 > /dev/null' on manager-2, "
-    "then run 'refresh' and 'up'. With autolock, Docker refuses that command, "
+    "then run 'make refresh && make up KEEP_IMAGES=1'. "
+    "With autolock, Docker refuses that command, "
     "and 'azure-swarm doctor' prints the alternative."
 )
 
