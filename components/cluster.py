@@ -12,7 +12,7 @@ import pulumi
 from azure_swarm import defaults, failures, sites, transformations
 from azure_swarm.arm import images
 from azure_swarm.boot import automation
-from azure_swarm.components import inputs, options, validators
+from azure_swarm.components import inputs, notes, options, validators
 from azure_swarm.components.azure import lock
 from azure_swarm.components.host import capacity, container_host, engine, plans, present
 from azure_swarm.components.network import ingress as load_balancers
@@ -472,7 +472,7 @@ class Cluster:
 
         exposed = exposure.Exposure(models, planned, entries, before)
         for note in (*planned.notes, *exposed.list_notes()):
-            pulumi.info(note)
+            notes.report_once(note)
         for warning in (*planned.warnings, *exposed.list_warnings()):
             pulumi.warn(warning)
         return planned

@@ -6,7 +6,7 @@ from typing import cast
 import pulumi
 
 from azure_swarm.arm import disk_backup
-from azure_swarm.components import cluster, last_update
+from azure_swarm.components import cluster, last_update, notes
 from azure_swarm.components.azure import backups, budget, key_vault, lock, logs, outages
 from azure_swarm.components.registry import blob_registry
 from azure_swarm.providers.swarm import sdk
@@ -82,7 +82,7 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
 def _create_backups(options: backups.BackupOptions, deployed: cluster.Cluster) -> None:
     """Create the data disk's backup schedule, and a backup alert if `notify` is set."""
     if deployed.disk is None:
-        pulumi.info("Backups begin once a service has a volume on the data disk.")
+        notes.report_once("Backups begin once a service has a volume on the data disk.")
         return
 
     schedule_args: sdk.BackupScheduleArgs = {

@@ -12,7 +12,7 @@ import pulumi_azure_native.containerregistry as containerregistry
 import pulumi_docker as docker
 
 from azure_swarm import wording
-from azure_swarm.components import inputs, validators
+from azure_swarm.components import inputs, notes, validators
 from azure_swarm.components.azure import names, resources
 from azure_swarm.components.host import plans
 from azure_swarm.components.registry import container_image
@@ -134,14 +134,14 @@ class PrivateRegistry(pulumi.ComponentResource):
         firewall = {}
         note = f"Registry '{name}' requires credentials, but is reachable from any IP address"
         if sku != "Premium":
-            pulumi.info(f"{note}: the tier {sku} has no firewall.")
+            notes.report_once(f"{note}: the tier {sku} has no firewall.")
         elif self._place.way_out is None:
-            pulumi.info(
+            notes.report_once(
                 f"{note}: the outbound IP address of hosts in an existing subnet is "
                 "unknown, so no firewall rule can allow it."
             )
         elif not public:
-            pulumi.info(
+            notes.report_once(
                 f"{note}: {wording.spell('operatorNetworks')} has no public network from "
                 "which images could be pushed."
             )

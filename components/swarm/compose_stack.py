@@ -11,7 +11,7 @@ from typing import Annotated, Any, NotRequired, TypedDict
 import pulumi
 
 from azure_swarm import compose, failures
-from azure_swarm.components import inputs, validators
+from azure_swarm.components import inputs, notes, validators
 from azure_swarm.components.host import present
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import (
@@ -391,10 +391,10 @@ class ComposeStack(pulumi.ComponentResource):
 
         update.add_application(model)
         if model.reading:
-            pulumi.info(model.reading, self)
+            notes.report_once(model.reading, self)
         notices.report(model, self)
         if unchecked := model.image_volumes.unchecked:
-            pulumi.info(image_volumes.describe_unchecked(unchecked), self)
+            notes.report_once(image_volumes.describe_unchecked(unchecked), self)
 
         self._images = service_images.ServiceImages(self, args)
         networks = args.get("networks", {})
@@ -478,6 +478,7 @@ class ComposeStack(pulumi.ComponentResource):
             {
                 "services": sorted(self.services),
                 "readings": readings,
+                notes.OUTPUT: notes.make_record(self),
                 hidden_code.OUTPUT: self._guard.record,
                 image_volumes.OUTPUT: image_volumes.make_record(model),
                 missing_files.OUTPUT: pulumi.Output.from_input(env_entries),

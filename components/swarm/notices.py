@@ -6,6 +6,7 @@ import shlex
 import pulumi
 
 from azure_swarm import compose, defaults, hints, plugins, wording
+from azure_swarm.components import notes
 from azure_swarm.components.swarm import env_values, secret_values
 from azure_swarm.compose import env_sources
 
@@ -28,7 +29,7 @@ def suggest_latest_defaults(rules: defaults.Defaults) -> None:
 
 
 def report(model: compose.StackSpec, application: pulumi.Resource) -> None:
-    """Log each warning, and one message for all harmless notices."""
+    """Log each warning, and one message for all harmless notices if they have changed."""
     listed = 0
     lines = []
     for notice in model.warnings:
@@ -40,13 +41,13 @@ def report(model: compose.StackSpec, application: pulumi.Resource) -> None:
             listed += 1
 
     if listed:
-        notes = "1 harmless note" if listed == 1 else f"{listed} harmless notes"
+        count = "1 harmless note" if listed == 1 else f"{listed} harmless notes"
         summary = (
-            f"The compose files have {notes}. For details, run: {model.check_command}"
+            f"The compose files have {count}. For details, run: {model.check_command}"
         )
         lines.insert(0, summary)
     if lines:
-        pulumi.info("\n".join(lines), application)
+        notes.report_once("\n".join(lines), application)
 
 
 def make_check_command(project: compose.Project) -> str:

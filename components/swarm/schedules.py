@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 import pulumi
 
 from azure_swarm import compose
-from azure_swarm.components import inputs, last_update
+from azure_swarm.components import inputs, last_update, notes
 from azure_swarm.engine_api import ApiObject, automation
 
 _SERVICE = "swarm:index:Service"
@@ -42,7 +42,7 @@ def explain_cronjob(
     if not left:
         return
     if any(map(compose.runs_cronjob, projects)):
-        pulumi.info(
+        notes.report_once(
             f"swarm-cronjob starts {left}. If you remove swarm-cronjob, "
             "the managers schedule these jobs from the same labels, "
             "and no container needs Docker's socket for that."

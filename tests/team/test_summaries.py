@@ -87,6 +87,25 @@ def test_the_confirmation_shows_the_preview_and_a_no_changes_nothing(fast_lab, a
     assert fast_lab.running()["web"] == "v2"
 
 
+def test_a_note_appears_when_it_first_applies_and_a_warning_every_time(fast_lab):
+    ada = fast_lab.start({"web": WEB | {"privileged": True, "ports": ["81:80"]}})
+    ada.set("dev", publicPorts=[], backups={"schedule": "daily", "keep": 7})
+    ada.commit()
+    first = ada.must("up --yes --json").json
+    bob = ada.clone("bob")
+
+    repeated = bob.must("preview --json").json
+    bob.set("dev", registrySku="Standard")
+    (changed,) = bob.must("preview --json").json["notes"]
+
+    assert "Basic has no firewall" in str(first["notes"])
+    assert "closed to the internet" in str(first["notes"])
+    assert "Backups begin" in str(first["notes"])
+    assert repeated["notes"] == []
+    assert "services.web.privileged" in str(repeated["warnings"])
+    assert "Standard has no firewall" in changed
+
+
 def test_a_release_during_the_confirmation_is_not_overwritten(fast_lab, ada):
     bob = ada.clone("bob")
     ada.code("v2")

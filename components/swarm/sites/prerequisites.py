@@ -120,7 +120,8 @@ class Sites(pulumi.ComponentResource):
             self.records += dns.DnsRecords(f"{name}-dns", records, child).records
 
         others = [site for site in names if site not in inside]
-        if others and pulumi.runtime.is_dry_run():
+        deployed = last_update.find(built_in.TYPE, name).get("names", ())
+        if set(others).difference(deployed) and pulumi.runtime.is_dry_run():
             # Unlike `apply` on the output, the future resolves even if the IP address does
             # not exist yet.
             known: pulumi.Output[str | None]

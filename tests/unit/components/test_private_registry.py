@@ -172,7 +172,7 @@ def test_only_the_account_that_pushes_waits_for_the_firewall():
 )
 def test_the_preview_says_why_a_registry_stays_open(sku, networks, reason, monkeypatch):
     shown: list[str] = []
-    monkeypatch.setattr(pulumi, "info", shown.append)
+    monkeypatch.setattr(pulumi, "info", lambda text, *_: shown.append(text))
 
     registry = (
         _deploy_registry(registry_sku=sku, operator_networks=networks).one(_ACR).inputs
