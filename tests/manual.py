@@ -12,6 +12,8 @@ PAGES = sorted(
 )
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 _BLOCK_OR_HEADING = re.compile(rf"{BLOCK.pattern}|^#+ ([^\n]+)", BLOCK.flags)
+_STEP = re.compile(r"^\d+\. .*\n(?:   .*\n)*", re.MULTILINE)
+_STEP_COMMANDS = re.compile(r"```sh\n(.*?) *```", re.DOTALL)
 
 
 def read_page(page: str) -> str:
@@ -44,3 +46,21 @@ def list_commands(section: str) -> Iterator[str]:
     for line in read_code(section).splitlines():
         if not line.startswith("az ") and "--cloud azure" not in line:
             yield line
+
+
+def read_runbooks(page: str = "docs/disasters.md") -> dict[str, list[list[str]]]:
+    """Return the commands of each numbered step, by the heading of its runbook."""
+    runbooks = {}
+    for section in re.split(r"(?m)^#+ ", read_page(page)):
+        heading, _, text = section.partition("\n")
+        for step in _STEP.findall(text):
+            lines = "".join(_STEP_COMMANDS.findall(step)).splitlines()
+            runbooks.setdefault(heading, []).append([line.strip() for line in lines])
+    return runbooks
+
+
+def list_step_commands(heading: str, *steps: int) -> list[str]:
+    """List the azure-swarm commands in some steps of a runbook."""
+    runbook = read_runbooks()[heading]
+    commands = [command for step in steps for command in runbook[step - 1]]
+    return [command for command in commands if command.startswith("azure-swarm ")]

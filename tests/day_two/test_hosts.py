@@ -158,9 +158,10 @@ def test_two_of_three_managers_are_lost_and_the_documented_recovery_works(scenar
             for name in ("manager-1", "manager-2"):
                 mishaps.delete_machine(env, name)
             refused = env.up(check=False)
+            runbooks.run(env, "azure-swarm releases")
             runbooks.follow_doctor(env, "has lost its quorum")
-            env.make("refresh")
-            env.make("up")
+            runbooks.run(env, "azure-swarm refresh")
+            runbooks.run(env, "azure-swarm up --keep-images")
 
         assert tally.failures == []
         assert "run 'docker swarm init --force-new-cluster " in refused

@@ -5,6 +5,7 @@ import time
 
 import pytest
 
+from tests import manual
 from tests.day_two import runbooks
 from tests.day_two.scenarios import create
 from tests.day_two.test_hosts import NOTICED_SECONDS
@@ -100,7 +101,8 @@ def test_a_volume_is_copied_and_restored(scenarios):
 
 def test_a_state_is_restored_that_is_older_than_a_host(scenarios):
     def restore():
-        runbooks.follow(env, "docs/operations.md#restore-the-state")
+        for command in manual.list_step_commands("The state is lost", 3, 4):
+            runbooks.run(env, command)
 
     scenarios.settle()
     env = scenarios.env
@@ -120,7 +122,8 @@ def test_a_state_is_restored_that_is_older_than_a_host(scenarios):
 # The following tests keep the third worker, to save the time of its leaving.
 def test_a_lost_jump_host_is_replaced(scenarios):
     def replace():
-        runbooks.follow(env, "docs/disasters.md#the-jump-host-is-lost-too")
+        for command in manual.list_step_commands("The jump host is lost", 1, 3):
+            runbooks.run(env, command)
 
     scenarios.settle(workers=3)
     env = scenarios.env

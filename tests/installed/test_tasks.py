@@ -11,7 +11,7 @@ import shutil
 import pytest
 
 from azure_swarm import setup
-from tests import waiting
+from tests import manual, waiting
 from tests.installed import guide, team
 from tests.installed.test_first_hour import add_note, list_notes
 
@@ -127,7 +127,8 @@ def test_a_volume_is_restored_and_copied(user, url):
 def test_a_locked_swarm_outlives_an_old_state_and_a_sleep(user, url):
     *_, key = guide.follow(user, "docs/operations.md#lock-the-managers")
     guide.follow(user, "docs/operations.md#back-up-the-state")
-    *_, up = guide.follow(user, "docs/operations.md#restore-the-state")
+    restoration = manual.list_step_commands("The state is lost", 3, 4)
+    *_, up = [user.run("bash", "-c", command) for command in restoration]
     guide.follow(user, "docs/operations.md#stop-an-environment-for-a-while")
 
     assert key.startswith("SWMKEY")

@@ -90,6 +90,9 @@ class Outages:
         if record.name in self.machines.all:
             self.machines.volumes.lose(record.name)
             del self.machines.all[record.name]
+        self.stopped.discard(name)
+        self.unreachable.discard(name)
+        self._forget_empty_swarms()
 
     def delete_disk(self):
         async def detach():
@@ -161,6 +164,7 @@ class Outages:
         if command.removesuffix(" --force") == "docker swarm leave":
             query = {"force": json.dumps(command.endswith("--force"))}
             await engine.request("POST", "/swarm/leave", query=query)
+            self._forget_empty_swarms()
             return
 
         machine = self.machines.all[host]
@@ -172,6 +176,10 @@ class Outages:
         machine.state = "active"
         for node_id, node in machine.swarm.nodes.items():
             node["consensus"] = node_id == machine.node_id
+
+    def _forget_empty_swarms(self):
+        joined = [machine.swarm for machine in self.machines.all.values()]
+        self.machines.swarms = [one for one in self.machines.swarms if one in joined]
 
     def _cut_power(self, name):
         host = self.find_record(name).name
