@@ -116,10 +116,15 @@ def _describe_routes(stack: Stack, plan: rollback_plans.Plan) -> list[str]:
     routed = {site["service"] for site in stack.outputs.get("sites", ())}
     lines = []
     for name, step in plan.steps.items():
-        ports = routing.list_numbers(step.release.services[name].backend_ports)
+        target = step.release.services[name]
+        ports = routing.list_numbers(target.backend_ports)
         is_reached = ports & routing.list_numbers(step.running.backend_ports)
         if versions.BACKEND_PORT in step.parts:
             lines.append(f"The site of {name} is down while its port changes.")
+        elif versions.BACKEND_PORT in target.list_changes(step.running):
+            lines.append(
+                f"The site of {name} keeps its port, because a secret value sets that port."
+            )
         elif name in routed and not is_reached:
             lines.append(
                 f"Warning: release {step.release.number} has no record of the backend port "
