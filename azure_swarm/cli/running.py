@@ -12,7 +12,7 @@ from typing import Any
 
 from azure_swarm import operate, setup
 from azure_swarm.arm import temporary_rules
-from azure_swarm.cli import commands, declarations
+from azure_swarm.cli import commands, declarations, schema
 from azure_swarm.operate import clouds, projects, settings_files, terminal
 from azure_swarm.operate.deployment import runs
 from azure_swarm.operate.stacks import Stack
@@ -57,7 +57,7 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
 
     with contextlib.ExitStack() as contexts:
         if address:
-            source = options["source"] if name == "promote" else ""
+            source = options["source"] if schema.SOURCE_STACK in command.options else ""
             contexts.enter_context(_admit(stack, address, command, source))
         try:
             code = int(module.run(stack, **options))
@@ -66,16 +66,15 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
 
             with power.explain_stopped_hosts(stack):
                 raise
-    has_deployed = command.deploys and stack.has_read_state
-    # With a personal key, `logs` reaches the hosts without reading secrets.
-    has_access = stack.has_read_secrets or (name == "logs" and stack.has_read_state)
-    if (has_deployed or has_access) and not address:
+    needs_only_state = command.deploys or command.connects_without_secrets
+    has_access = stack.has_read_secrets or (needs_only_state and stack.has_read_state)
+    if has_access and not address:
         # The sweep asks Azure, which must not delay the result in a pipe.
         sys.stdout.flush()
         from azure_swarm.operate.azure import admission
 
         admission.sweep(stack)
-    is_plan_only = name != "up" and options.get("as_json")
+    is_plan_only = schema.PLAN in command.options and options["as_json"]
     if command.deploys and code == 0 and not is_plan_only:
         runs.record_backend(stack)
     if code and command.needs_docker:
@@ -90,7 +89,7 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
 def _admit(
     stack: Stack,
     address: str,
-    command: commands.Command,
+    command: schema.Command,
     source: str,
 ) -> contextlib.AbstractContextManager[None]:
     """Return a context manager that temporarily allows an IP address through the firewalls.
@@ -102,7 +101,7 @@ def _admit(
     from azure_swarm.operate.releases import promotion
 
     admission.require_address(stack, address)
-    if command.subject in (commands.Subject.LOOK, commands.Subject.ENTER):
+    if command.subject in (schema.Subject.LOOK, schema.Subject.ENTER):
         # The registry's firewall takes minutes to open, and only Docker needs it.
         registry = [temporary_rules.REGISTRY] if command.needs_docker else []
         return admission.admit([stack], address, temporary_rules.GROUP, *registry)

@@ -102,6 +102,7 @@ JSON = Switch(
     short="-j",
 )
 PLAN = Switch("--json", "only print the plan, as JSON", parameter="as_json", short="-j")
+SOURCE_STACK = Option("--from", "the stack whose images to run", parameter="source")
 IMAGE_OPTIONS = (
     Switch("--keep-images", "keep the running images, and build nothing"),
     Switch("--pull", "update each image tag to its current digest"),
@@ -147,6 +148,8 @@ class Command:
     """Install Pulumi first, if it is missing."""
     needs_docker: bool = False
     """Whether to set up Docker first, including the sandbox's images when using the sandbox."""
+    connects_without_secrets: bool = False
+    """Whether a personal SSH key lets the command reach the hosts without reading secrets."""
     takes_secret: bool = False
     """Whether errors hide unrecognized arguments, since a user may have typed a secret there."""
     summary: str = ""

@@ -4,6 +4,7 @@ from azure_swarm.cli.schema import (
     IMAGE_OPTIONS,
     JSON,
     PLAN,
+    SOURCE_STACK,
     Command,
     Option,
     Subject,
@@ -113,7 +114,7 @@ COMMANDS = {
             "promote --from test --release 12 -s prod --cloud azure",
         ],
         options=[
-            Option("--from", "the stack whose images to run", parameter="source"),
+            SOURCE_STACK,
             Option(
                 "--release", "a release of that stack; default: its running release"
             ),

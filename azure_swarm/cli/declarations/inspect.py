@@ -54,6 +54,7 @@ COMMANDS = {
             Switch("--follow", "stream new log lines until Ctrl-C", short="-f"),
             JSON,
         ],
+        connects_without_secrets=True,
     ),
     "page": Command(
         Subject.LOOK,
