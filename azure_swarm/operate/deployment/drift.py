@@ -13,7 +13,7 @@ from typing import Any
 from azure_swarm import hints, operate, values
 from azure_swarm.engine_api import routing
 from azure_swarm.operate.deployment import refreshes
-from azure_swarm.operate.stack import pulumi_cli, state, takeover
+from azure_swarm.operate.stack import events, pulumi_cli, state, takeover
 from azure_swarm.operate.stacks import Stack
 
 _Object = Mapping[str, Any]
@@ -100,19 +100,20 @@ def _compare(stack: Stack, entries: Sequence[_Object]) -> Report:
     return read_events(stack.pulumi.preview_refresh(urns), entries)
 
 
-def read_events(events: Iterable[_Object], entries: Sequence[_Object]) -> Report:
+def read_events(received: Iterable[events.Event], entries: Sequence[_Object]) -> Report:
     """Build the drift report for the given state entries from the events of a refresh preview."""
     ignored = {entry["urn"]: entry.get("ignoreChanges", ()) for entry in entries}
     urns = ignored.keys()
     steps = {}
     problems = []
-    for event in events:
-        if step := event.get("resOutputsEvent", {}).get("metadata"):
-            # A replaced resource that awaits its deletion has the URN of its successor.
-            if step["urn"] in urns and not step["old"].get("delete"):
-                steps[step["urn"]] = step
-        elif problem := _find_problem(event.get("diagnosticEvent", {})):
-            problems.append(problem)
+    for event in received:
+        match event:
+            case events.Step(phase=events.Phase.SUCCEEDED) if event.urn in urns:
+                # A replaced resource that awaits its deletion has the URN of its successor.
+                if not event.old_entry.get("delete"):
+                    steps[event.urn] = event
+            case events.Message() if problem := _find_problem(event):
+                problems.append(problem)
 
     if not problems:
         missing = [urn for urn in urns if urn not in steps]
@@ -120,25 +121,26 @@ def read_events(events: Iterable[_Object], entries: Sequence[_Object]) -> Report
 
     drift = []
     for urn, step in sorted(steps.items()):
-        if step["op"] == "delete" and step["type"] == _PUSH:
+        if step.operation == "delete" and step.token == _PUSH:
             problems.append(Problem(urn, _explain_missing_image()))
-        elif step["op"] == "delete":
+        elif step.operation == "delete":
             drift.append(Drift(urn, deleted=True))
-        elif step["op"] != "same" and (properties := _list_changes(step, ignored[urn])):
-            drift.append(Drift(urn, properties=properties))
+        elif step.operation != "same" and (
+            changes := _list_changes(step, ignored[urn])
+        ):
+            drift.append(Drift(urn, properties=changes))
     return Report(len(steps), drift, list(dict.fromkeys(problems)))
 
 
-def _find_problem(diagnostic: _Object) -> Problem | None:
+def _find_problem(message: events.Message) -> Problem | None:
     """Return the problem in one of Pulumi's messages, or None if the message is harmless."""
-    severity = diagnostic.get("severity")
-    urn = diagnostic.get("urn", "")
-    text = " ".join(pulumi_cli.Error(urn, diagnostic.get("message", "")).lines)
+    text = " ".join(pulumi_cli.Error(message.urn, message.text).lines)
     _, unhealthy, reason = text.partition("is in an unhealthy state: ")
     # Our provider only warns if a registry or Azure does not respond.
-    is_failure = bool(unhealthy) or "swarm:index:" in urn
-    if severity == "error" or (severity == "warning" and is_failure):
-        return Problem(urn, reason or text)
+    is_failure = bool(unhealthy) or "swarm:index:" in message.urn
+    is_warning = message.severity is events.Severity.WARNING
+    if message.severity is events.Severity.ERROR or (is_warning and is_failure):
+        return Problem(message.urn, reason or text)
     return None
 
 
@@ -151,19 +153,16 @@ def _explain_missing_image() -> str:
     )
 
 
-def _list_changes(step: _Object, ignored: Sequence[str]) -> dict[str, str]:
+def _list_changes(step: events.Step, ignored: Sequence[str]) -> dict[str, str]:
     """Map each drifted property of a resource to "added", "removed" or "changed".
 
     The provider's diff can compare secrets. Expected changes are omitted: ETags, moved image
     tags, temporary firewall rules, the references that Azure adds when another resource uses
     this one, and the `ignored` paths of `ignore_changes`, which azure-native disregards here.
     """
-    reported = dict.fromkeys(step.get("diffs") or (), "update")
-    if details := step.get("detailedDiff"):
-        reported = {path: detail["diffKind"] for path, detail in details.items()}
-
-    old = step["old"].get("inputs") or {}
-    new = step["new"].get("inputs") or {}
+    reported = step.kinds or dict.fromkeys(step.paths, "update")
+    old = step.old_entry.get("inputs") or {}
+    new = step.new_entry.get("inputs") or {}
     if old.get("name") == routing.SERVICE:
         # Interim routes are our own change.
         ignored = [*ignored, f"spec.{routing.CONFIGS}"]
@@ -176,8 +175,8 @@ def _list_changes(step: _Object, ignored: Sequence[str]) -> dict[str, str]:
         and not _is_moved_tag(step, path)
     }
 
-    old = _drop_back_references(step["type"], old)
-    new = _drop_back_references(step["type"], new)
+    old = _drop_back_references(step.token, old)
+    new = _drop_back_references(step.token, new)
     for key in sorted(old.keys() | new.keys()):
         before = old.get(key)
         after = _revert_ignored(key, before, new.get(key), ignored)
@@ -233,14 +232,15 @@ def _diff_input(key: str, old: Any, new: Any) -> dict[str, str]:
     }
 
 
-def _is_moved_tag(step: _Object, path: str) -> bool:
+def _is_moved_tag(step: events.Step, path: str) -> bool:
     """Return whether a change means only that a public tag points to a newer image."""
-    if step["type"] == "swarm:index:ImageCopy":
+    if step.token == "swarm:index:ImageCopy":
         return path == "source"
     if path != _SERVICE_IMAGE:
         return False
-    deployed = step["old"]["outputs"].get("image")
-    return isinstance(deployed, str) and deployed == step["new"]["outputs"].get("image")
+    deployed = step.old_entry["outputs"].get("image")
+    running = step.new_entry["outputs"].get("image")
+    return isinstance(deployed, str) and deployed == running
 
 
 def _drop_back_references(token: str, inputs: _Object) -> _Object:

@@ -11,7 +11,7 @@ import json
 import os
 import re
 import threading
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import arm
@@ -65,6 +65,11 @@ class Step:
     is_component: bool = False
     is_retained: bool = False
     """Whether a deletion only removes the resource from the state."""
+    kinds: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """How each path changes, such as `add` or `update-replace`, if the provider says so."""
+    old_entry: Mapping[str, Any] = dataclasses.field(default_factory=dict)
+    """The resource's whole state entry before the step. A masked secret is an object here."""
+    new_entry: Mapping[str, Any] = dataclasses.field(default_factory=dict)
 
     @property
     def name(self) -> str:
@@ -134,15 +139,10 @@ def follow(descriptor: int, listener: Listener) -> Iterator[None]:
 
 def parse(line: bytes) -> Event | None:
     """Return the event in a line of Pulumi's output, or None if it is irrelevant."""
-    text = line.decode(errors="replace")
-    if not text.startswith("{"):
-        return _make_message(Severity.OUTPUT, text)
-    try:
-        event = json.loads(text)
-    except json.JSONDecodeError:
-        # A killed Pulumi leaves half a line, which may be part of a debug message.
-        return None
+    if not line.startswith(b"{"):
+        return _make_message(Severity.OUTPUT, line.decode(errors="replace"))
 
+    event = _decode(line)
     for phase in Phase:
         if phase.value in event:
             return _read_step(phase, event[phase.value])
@@ -160,10 +160,25 @@ def parse(line: bytes) -> Event | None:
     return None
 
 
+def find_time(lines: Iterable[bytes]) -> int:
+    """Return the Unix time of the first event in lines of Pulumi's output, or 0."""
+    times = (_decode(line).get("timestamp") for line in lines if line.startswith(b"{"))
+    return next(filter(None, times), 0)
+
+
+def _decode(line: bytes) -> Any:
+    try:
+        return json.loads(line.decode(errors="replace"))
+    except json.JSONDecodeError:
+        # A killed Pulumi leaves half a line, which may be part of a debug message.
+        return {}
+
+
 def _read_step(phase: Phase, event: Mapping[str, Any]) -> Step:
     step = event["metadata"]
     old = step.get("old") or {}
     new = step.get("new") or {}
+    details = step.get("detailedDiff") or {}
     return Step(
         operation=step["op"],
         urn=step["urn"],
@@ -171,9 +186,12 @@ def _read_step(phase: Phase, event: Mapping[str, Any]) -> Step:
         is_planned=bool(event.get("planning")),
         old=state.conceal(old.get("inputs") or {}),
         new=state.conceal(new.get("inputs") or {}),
-        paths=sorted(step.get("detailedDiff") or step.get("diffs") or ()),
+        paths=sorted(details or step.get("diffs") or ()),
         is_component=not (new or old).get("custom"),
         is_retained=bool(old.get("retainOnDelete")),
+        kinds={path: item.get("diffKind", "update") for path, item in details.items()},
+        old_entry=old,
+        new_entry=new,
     )
 
 

@@ -7,7 +7,6 @@ import itertools
 import json
 import os
 import pathlib
-import re
 import signal
 import subprocess
 import sys
@@ -36,8 +35,6 @@ _WITHOUT_APPROVAL = {
     "PULUMI_OPTION_YES": "false",
     "PULUMI_OPTION_SKIP_PREVIEW": "false",
 }
-# Pulumi writes colors as <{%reset%}>.
-_COLOR = re.compile(r"<\{%.*?%\}>")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,10 +46,9 @@ class Error:
 
     @property
     def lines(self) -> list[str]:
-        """The lines of the message, without colors, bullets and counts of errors."""
-        text = _COLOR.sub("", self.message)
-        lines = [line.strip(" \t*") for line in text.splitlines()]
-        return [line for line in lines if line and not line.endswith("occurred:")]
+        """The lines of the message, without bullets and empty lines."""
+        lines = [line.strip(" \t*") for line in self.message.splitlines()]
+        return [line for line in lines if line]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -209,20 +205,18 @@ class Cli:
             plan.seek(0)
             return json.load(plan)
 
-    def preview_refresh(self, urns: Sequence[str]) -> list[dict[str, Any]]:
+    def preview_refresh(self, urns: Sequence[str]) -> list[events.Event]:
         """Read resources without changing the state, and return Pulumi's engine events.
 
-        Secrets are masked, except in debug messages. Raise a `ToolError` if Pulumi fails
-        without an event that says why.
+        Raise a `ToolError` if Pulumi fails without an event that says why.
         """
         targets = [f"--target={urn}" for urn in urns]
         arguments = ("refresh", "--preview-only", "--json", *targets)
         # Without streaming, Pulumi prints a summary that omits unhealthy resources.
         done = self._capture(arguments, "", variables=_STREAMING | _WITHOUT_APPROVAL)
-        lines = done.stdout.split("\n")
-        received = [json.loads(line) for line in lines if line.startswith("{")]
-        messages = [event.get("diagnosticEvent", {}) for event in received]
-        if not any(message.get("severity") == "error" for message in messages):
+        lines = done.stdout.encode().splitlines()
+        received = [event for event in map(events.parse, lines) if event]
+        if not _list_errors(received):
             self._require_success(done, arguments)
         return received
 
@@ -350,60 +344,44 @@ def is_running(path: pathlib.Path) -> bool:
 
 def read_report(path: pathlib.Path, code: int = 0) -> Report:
     """Parse a Pulumi event log into a report, even while the log is still being written."""
-    errors: list[Error] = []
-    changes: list[Change] = []
-    # The latest message of each resource that is being changed, by URN.
-    running: dict[str, str] = {}
-    started = 0
-    ended = 0
+    lines = path.read_bytes().splitlines()
+    received = [event for event in map(events.parse, lines) if event]
+    changes = []
+    running: dict[str, Step] = {}
+    for event in received:
+        match event:
+            case events.Message() if event.urn in running:
+                running[event.urn] = Step(event.urn, event.text)
+            case events.Step(is_planned=False):
+                if _completes_change(event):
+                    changes.append(Change(_VERBS[event.operation], event.urn))
+                if event.phase is not events.Phase.STARTED:
+                    running.pop(event.urn, None)
+                elif not event.token.startswith(state.VIRTUAL_TYPES):
+                    running[event.urn] = Step(event.urn)
 
-    for line in path.read_text(encoding="utf-8", errors="replace").splitlines():
-        try:
-            event = json.loads(line) if line.startswith("{") else {}
-        except json.JSONDecodeError:
-            # A killed Pulumi leaves half a line.
-            continue
-        ended = event.get("timestamp", ended)
-        if ended and not started:
-            started = ended
-
-        begun = event.get("resourcePreEvent") or {}
-        said = event.get("diagnosticEvent") or {}
-        succeeded = event.get("resOutputsEvent") or {}
-        finished = succeeded or event.get("resOpFailedEvent") or {}
-
-        if said.get("severity") == "error":
-            urn = said.get("urn", "")
-            errors.append(Error(urn, said["message"]))
-
-        # A component that registers no outputs never reports its success.
-        applied = begun if _declares_component(begun or succeeded) else succeeded
-        # A preview reports the same steps, marked as "planning".
-        if applied and not applied.get("planning"):
-            step = applied["metadata"]
-            # Like Pulumi's own summary, do not count the stack itself.
-            is_stack = step["type"] == "pulumi:pulumi:Stack"
-            if not is_stack and step["op"] in _VERBS:
-                verb = _VERBS[step["op"]]
-                changes.append(Change(verb, step["urn"]))
-
-        if begun and not begun.get("planning"):
-            step = begun["metadata"]
-            if not step["type"].startswith(state.VIRTUAL_TYPES):
-                running[step["urn"]] = ""
-        elif finished:
-            running.pop(finished["metadata"]["urn"], None)
-        elif said.get("urn") in running:
-            message = _COLOR.sub("", said["message"])
-            running[said["urn"]] = message.strip()
-
-    steps = tuple(Step(urn, message) for urn, message in running.items())
-    return Report(code, errors, changes, steps, started, ended)
+    started = events.find_time(lines)
+    ended = events.find_time(reversed(lines))
+    steps = tuple(running.values())
+    return Report(code, _list_errors(received), changes, steps, started, ended)
 
 
-def _declares_component(event: Mapping[str, Any]) -> bool:
-    declared = event.get("metadata", {}).get("new")
-    return bool(declared) and not declared.get("custom")
+def _list_errors(received: Sequence[events.Event]) -> list[Error]:
+    return [
+        Error(event.urn, event.text)
+        for event in received
+        if isinstance(event, events.Message) and event.severity is events.Severity.ERROR
+    ]
+
+
+def _completes_change(step: events.Step) -> bool:
+    # Like Pulumi's own summary, do not count the stack itself.
+    if step.operation not in _VERBS or step.token == "pulumi:pulumi:Stack":
+        return False
+    # A component that registers no outputs never reports its success.
+    if step.is_component and step.new_entry:
+        return step.phase is events.Phase.STARTED
+    return step.phase is events.Phase.SUCCEEDED
 
 
 def run_attached(

@@ -1,9 +1,12 @@
 """How `drift` reads events that Azure's real provider sends, but the emulator does not."""
 
+import json
+
 import pytest
 
 from azure_swarm.arm import temporary_rules
 from azure_swarm.operate.deployment import drift
+from azure_swarm.operate.stack import events
 
 URN = "urn:pulumi:prod::notes::any::it"
 BUDGET = "azure-native:consumption:Budget"
@@ -11,16 +14,18 @@ OWN_TYPE = "azure-native:network:RouteTable"
 
 
 def read_changes(token, old, new, paths, ignored=()):
+    urn = f"urn:pulumi:prod::notes::{token}::it"
     step = {
         "op": "update",
-        "urn": URN,
+        "urn": urn,
         "type": token,
         "old": {"inputs": old},
         "new": {"inputs": new},
         "detailedDiff": {path: {"diffKind": "update"} for path in paths},
     }
-    entry = {"urn": URN, "ignoreChanges": ignored}
-    report = drift.read_events([{"resOutputsEvent": {"metadata": step}}], [entry])
+    entry = {"urn": urn, "ignoreChanges": ignored}
+    line = json.dumps({"resOutputsEvent": {"metadata": step}}).encode()
+    report = drift.read_events([events.parse(line)], [entry])
     assert report.problems == []
     return [found.properties for found in report.drift]
 

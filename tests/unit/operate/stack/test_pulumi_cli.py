@@ -49,12 +49,12 @@ def test_the_errors_and_changes_of_a_run_are_read_from_its_event_log(pulumi, cap
         '{"diagnosticEvent": {"urn": "urn:m", "message": "no room", "severity": "error"}}',
         '{"diagnosticEvent": {"message": "careful", "severity": "warning"}}',
         '{"resOutputsEvent": {"metadata": {"op": "create", "type": "t", "urn": '
-        '"urn:s"}, "planning": true}}',
+        '"urn:dev::p::t::s"}, "planning": true}}',
         '{"resOutputsEvent": {"metadata": {"op": "same", "type": "t", "urn": "urn:t"}}}',
         '{"resOutputsEvent": {"metadata": {"op": "create", "type": '
-        '"pulumi:pulumi:Stack", "urn": "urn:u"}}}',
+        '"pulumi:pulumi:Stack", "urn": "urn:dev::p::pulumi:pulumi:Stack::u"}}}',
         '{"resOutputsEvent": {"metadata": {"op": "create-replacement", "type": "t", '
-        '"urn": "urn:s"}}}',
+        '"urn": "urn:dev::p::t::s"}}}',
     )
     write(
         pulumi,
@@ -64,7 +64,7 @@ def test_the_errors_and_changes_of_a_run_are_read_from_its_event_log(pulumi, cap
     assert pulumi_cli.Cli("dev").run_with_report("up", "--yes") == pulumi_cli.Report(
         3,
         [pulumi_cli.Error("urn:m", "no room")],
-        [pulumi_cli.Change("replaced", "urn:s")],
+        [pulumi_cli.Change("replaced", "urn:dev::p::t::s")],
     )
     assert capfd.readouterr().out == "shown\n"
 
