@@ -70,9 +70,14 @@ def read_used_variables(makefile: str) -> dict[str, set[str]]:
     recipes = re.findall(r"^([a-z-]+):.*## .*\n((?:\t.*\n)*)", makefile, re.MULTILINE)
     used = {target: set(re.findall("[A-Z]+", recipe)) for target, recipe in recipes}
     for name in commands.list_names():
-        options = commands.describe(name)[1].options
+        options = _get_declaration(name).options
         used[name] = {option.variable for option in options}
     return used
+
+
+def _get_declaration(name: str) -> Any:
+    """Return a command's declaration. The oldest releases have it only in its module."""
+    return getattr(commands.load(name), "COMMAND", None) or commands.describe(name)[1]
 
 
 def list_compose_keys(text: str) -> set[str]:
@@ -105,7 +110,7 @@ def _read_usage(*words: str) -> Iterator[tuple[tuple[str, ...], list[str]]]:
     subcommands = re.findall(r"^    ([a-z][a-z-]+)(?:  |$)", text, re.MULTILINE)
     if words[0] == "tools.operate" and words[1:] and words[-1] in commands.list_names():
         # The help does not show the flags of positional options.
-        declared = commands.describe(words[-1])[1].options
+        declared = _get_declaration(words[-1]).options
         options += [option.flag for option in declared if option.is_positional]
     yield words, sorted({*options, *subcommands})
     for subcommand in subcommands:
