@@ -1,18 +1,16 @@
 """The clouds that a stack can run on: Azure, or the sandbox that emulates it locally."""
 
-import asyncio
 import contextlib
 import http
 import json
 import os
 import pathlib
-import re
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Protocol
 
 from azure_swarm import hints, operate, setup
 from azure_swarm.arm import catalogue
-from azure_swarm.operate import messages, projects, settings_files
+from azure_swarm.operate import messages, programs, projects, settings_files
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.resource_manager import (
     RequestRefused,
@@ -37,9 +35,6 @@ _STOPPED = (
     "PowerState/deallocating",
     "PowerState/deallocated",
 )
-# A log line from `az` starts with its level, sometimes followed by a VM's ID.
-_LOG_PREFIX = re.compile(r"^(ERROR|WARNING): (/subscriptions/\S+: )?", re.MULTILINE)
-_PARTIAL = "Encountered more than one exception."
 
 
 class Cloud(Protocol):
@@ -64,13 +59,13 @@ class Cloud(Protocol):
         Raise a `ToolError` if confirmation is required but the user cannot be prompted.
         """
 
-    async def list_stopped(self, ids: Sequence[str]) -> list[str]:
+    def list_stopped(self, ids: Sequence[str]) -> list[str]:
         """Return the Azure IDs of the given VMs that are stopped, or raise a `ToolError`."""
 
-    async def start(self, ids: Sequence[str]) -> None:
+    def start(self, ids: Sequence[str]) -> None:
         """Start VMs in parallel, raising a `ToolError` on failure."""
 
-    async def stop(self, ids: Sequence[str]) -> None:
+    def stop(self, ids: Sequence[str]) -> None:
         """Shut down VMs in parallel, raising a `ToolError` on failure."""
 
     def open_manager(self) -> contextlib.AbstractAsyncContextManager[ResourceManager]:
@@ -111,7 +106,7 @@ class Azure:
     def confirm(self, question: str) -> bool:
         return messages.confirm(question)
 
-    async def list_stopped(self, ids: Sequence[str]) -> list[str]:
+    def list_stopped(self, ids: Sequence[str]) -> list[str]:
         """Return the IDs of the given VMs that are stopped, using one subscription-wide query."""
         # https://learn.microsoft.com/rest/api/compute/virtual-machines/list-all
         subscription = "/".join(ids[0].split("/")[:3])
@@ -121,8 +116,7 @@ class Azure:
 
         stopped = set()
         while url:
-            output, _ = await _run_az("rest", "--url", url)
-            page = json.loads(output)
+            page = programs.az("rest", "--url", url)
             for item in page["value"]:
                 view = item["properties"].get("instanceView") or {}
                 statuses = view.get("statuses") or ()
@@ -132,20 +126,12 @@ class Azure:
             url = page.get("nextLink") or ""
         return [machine_id for machine_id in ids if machine_id.lower() in stopped]
 
-    async def start(self, ids: Sequence[str]) -> None:
-        await self._change("start", ids)
+    def start(self, ids: Sequence[str]) -> None:
+        programs.az("vm", "start", "--ids", *ids)
 
-    async def stop(self, ids: Sequence[str]) -> None:
+    def stop(self, ids: Sequence[str]) -> None:
         # Azure keeps billing a VM that is shut down but not deallocated.
-        await self._change("deallocate", ids)
-
-    async def _change(self, verb: str, ids: Sequence[str]) -> None:
-        _, warnings = await _run_az("vm", verb, "--ids", *ids)
-        # If only some machines fail, az exits with 0 and prints the errors as warnings.
-        # The ids in those warnings may be wrong.
-        if _PARTIAL in warnings:
-            reason = warnings.replace(_PARTIAL, "").strip()
-            raise operate.ToolError(f"'az vm {verb}' failed: {reason}")
+        programs.az("vm", "deallocate", "--ids", *ids)
 
     def open_manager(self) -> contextlib.AbstractAsyncContextManager[ResourceManager]:
         return contextlib.nullcontext(ResourceManager())
@@ -158,33 +144,6 @@ class Azure:
 
     def find_site_roots(self) -> pathlib.Path | None:
         return None
-
-
-async def _run_az(*arguments: str) -> tuple[bytes, str]:
-    """Run the Azure CLI and return its output and warnings, or raise a `ToolError`."""
-    pipe = asyncio.subprocess.PIPE
-    try:
-        process = await asyncio.create_subprocess_exec(
-            "az",
-            *arguments,
-            "--output",
-            "json",
-            stdout=pipe,
-            stderr=pipe,
-        )
-    except OSError as error:
-        raise operate.ToolError(
-            "The Azure CLI 'az' cannot be started. Install it, and run 'az login'."
-        ) from error
-
-    output, errors = await process.communicate()
-    log = errors.decode(errors="replace")
-    log = _LOG_PREFIX.sub("", log)
-    reason = " ".join(log.split())
-    if process.returncode != 0:
-        command = " ".join(arguments[:2])
-        raise operate.ToolError(f"'az {command}' failed: {reason}")
-    return output, reason
 
 
 class Sandbox:
@@ -229,7 +188,7 @@ class Sandbox:
     def confirm(self, question: str) -> bool:
         return True
 
-    async def list_stopped(self, ids: Sequence[str]) -> list[str]:
+    def list_stopped(self, ids: Sequence[str]) -> list[str]:
         labels = [
             f"{home.LABEL}={self.home.prefix}",
             f"{home.ROLE_LABEL}=VirtualMachine",
@@ -239,15 +198,15 @@ class Sandbox:
             "filters": json.dumps({"label": labels, "status": ["exited"]}),
         }
         engine = local_engine.LocalEngine(self.home.docker_socket)
-        containers = await engine.request("GET", "/containers/json", query=query)
+        containers = operate.run(engine.request("GET", "/containers/json", query=query))
         stopped = [container["Labels"][home.RESOURCE_LABEL] for container in containers]
         return [machine_id for machine_id in ids if machine_id in stopped]
 
-    async def start(self, ids: Sequence[str]) -> None:
-        await self._make_driver().start_machines(ids)
+    def start(self, ids: Sequence[str]) -> None:
+        operate.run(self._make_driver().start_machines(ids))
 
-    async def stop(self, ids: Sequence[str]) -> None:
-        await self._make_driver().stop_machines(ids)
+    def stop(self, ids: Sequence[str]) -> None:
+        operate.run(self._make_driver().stop_machines(ids))
 
     def _make_driver(self) -> "docker_driver.DockerDriver":
         # Imported lazily to avoid slowing down every `up`.

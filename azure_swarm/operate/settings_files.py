@@ -20,7 +20,7 @@ from typing import Any
 from azure_swarm import hints, operate, pulumi_files
 from azure_swarm.components import validators
 from azure_swarm.compose import errors
-from azure_swarm.operate import projects
+from azure_swarm.operate import programs, projects
 from azure_swarm.sandbox import home
 
 _Reader = Callable[[pathlib.Path], Any]
@@ -178,17 +178,11 @@ def find_subscription(stack: str, folder: pathlib.Path) -> str | None:
     if variable := os.environ.get("ARM_SUBSCRIPTION_ID"):
         return variable
 
-    command = ["az", "account", "show", "--query", "id", "--output", "tsv"]
     try:
-        done = subprocess.run(
-            command,
-            capture_output=True,
-            encoding="utf-8",
-            check=True,
-        )
-    except (OSError, subprocess.CalledProcessError):
+        selected = programs.az("account", "show", "--query", "id")
+    except operate.ToolError:
         return None
-    return done.stdout.strip() or None
+    return str(selected) if selected else None
 
 
 def require_declared(where: str, keys: Iterable[str], folder: pathlib.Path) -> None:

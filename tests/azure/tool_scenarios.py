@@ -256,13 +256,13 @@ def a_machine_that_does_not_start_is_reported(_world):
     )
     small, large, larger = (f"{path}/{name}" for name in ("small", "large", "larger"))
 
-    operate.run(azure.stop([small, large]))
-    operate.run(azure.start([small]))
+    azure.stop([small, large])
+    azure.start([small])
     for machines in ([large], [small, large], [large, larger]):
         with pytest.raises(operate.ToolError, match="AllocationFailed"):
-            operate.run(azure.start(machines))
+            azure.start(machines)
 
-    assert operate.run(azure.list_stopped([small, large])) == [large]
+    assert azure.list_stopped([small, large]) == [large]
 
 
 @_scenario

@@ -19,6 +19,7 @@ _AZ = f"""
 case "$*" in
     login | 'provider register --wait --namespace Microsoft.'*) ;;
     'account show --query id --output tsv') echo {home.SUBSCRIPTION} ;;
+    'account show --query id --output json '*) echo '"{home.SUBSCRIPTION}"' ;;
     'role definition list '*) echo '[]' ;;
     'role definition create --role-definition role.json') cmp role.json {checkout.ROOT}/docs/azure-role.json ;;
     'role assignment create --assignee me --role azure-swarm operator {home.SUBSCRIPTION} --scope /subscriptions/{home.SUBSCRIPTION}') ;;

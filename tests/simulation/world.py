@@ -285,7 +285,7 @@ class Switch:
     def __init__(self, machines: World) -> None:
         self._machines = machines
 
-    async def list_stopped(self, ids: Sequence[str]) -> list[str]:
+    def list_stopped(self, ids: Sequence[str]) -> list[str]:
         """List the machines that are shut down."""
         return [
             machine_id
@@ -293,7 +293,7 @@ class Switch:
             if machine_id.rpartition("/")[2] in self._machines.asleep
         ]
 
-    async def start(self, ids: Sequence[str]) -> None:
+    def start(self, ids: Sequence[str]) -> None:
         """Start machines. If Azure has no capacity for one, the others start."""
         refused = []
         for name in [machine_id.rpartition("/")[2] for machine_id in ids]:
@@ -308,7 +308,7 @@ class Switch:
                 f"'az vm start' failed: no capacity for {', '.join(refused)}"
             )
 
-    async def stop(self, ids: Sequence[str]) -> None:
+    def stop(self, ids: Sequence[str]) -> None:
         """Shut machines down."""
         self._machines.sleep(machine_id.rpartition("/")[2] for machine_id in ids)
 

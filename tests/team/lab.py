@@ -235,7 +235,7 @@ class Lab(contextlib.ExitStack):
         self._patch(setup, "provide", lambda *_arguments: 0)
         self._patch(setup, "make_environment", lambda given, _folder: dict(given))
         self._patch(inspection, "find_connection_error", find_nothing)
-        self._patch(clouds.Azure, "list_stopped", find_nothing)
+        self._patch(clouds.Azure, "list_stopped", lambda _cloud, _ids: [])
         self._patch(operator_role, "find_advice", lambda _stack: "")
         self._patch(admission, "_wait_for_effect", find_nothing)
         self._patch(site_probes, "take_survey", mock.AsyncMock(return_value=None))

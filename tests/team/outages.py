@@ -203,7 +203,7 @@ class Outages:
                 return ""
         return error
 
-    async def _list_stopped(self, ids):
+    def _list_stopped(self, ids):
         return [machine for machine in ids if _get_host(machine) in self.stopped]
 
     async def _start(self, ids):

@@ -84,7 +84,7 @@ class Cluster:
         self.lab.enter_context(mock.patch.object(owner, name, double))
 
     def _replace_probes(self):
-        async def list_stopped(_cloud, ids):
+        def list_stopped(_cloud, ids):
             return [one for one in ids if one.rpartition("/")[2] in self.stopped]
 
         async def find_nothing(*_arguments):

@@ -80,7 +80,7 @@ def list_stopped(stack: Stack, machines: Mapping[str, str]) -> list[str]:
     """List the names of the stopped machines. `machines` maps names to ids."""
     if not machines:
         return []
-    stopped_ids = operate.run(stack.cloud.list_stopped(list(machines.values())))
+    stopped_ids = stack.cloud.list_stopped(list(machines.values()))
     return sorted(name for name in machines if machines[name] in stopped_ids)
 
 
@@ -211,14 +211,14 @@ class _Run:
         if names:
             terminal.log(f"Starting {', '.join(names)}.")
             ids = [self.machines[name] for name in names]
-            self.attempt(lambda: operate.run(self._stack.cloud.start(ids)))
+            self.attempt(lambda: self._stack.cloud.start(ids))
 
     def stop(self, names: Sequence[str]) -> None:
         """Shut machines down."""
         if names:
             terminal.log(f"Stopping {', '.join(names)}.")
             ids = [self.machines[name] for name in names]
-            self.attempt(lambda: operate.run(self._stack.cloud.stop(ids)))
+            self.attempt(lambda: self._stack.cloud.stop(ids))
 
     def find_asleep(self) -> Stopped:
         """Return the VMs that are still stopped. The result is empty if no step has failed."""

@@ -72,15 +72,15 @@ class Switch:
         self.broken: set[str] = set()
         self.log: list[str] = []
 
-    async def list_stopped(self, ids):
+    def list_stopped(self, ids):
         return [
             machine for machine in ids if machine.rpartition("/")[2] in self.stopped
         ]
 
-    async def start(self, ids):
+    def start(self, ids):
         self._note("start", ids)
 
-    async def stop(self, ids):
+    def stop(self, ids):
         self._note("stop", ids)
 
     def _note(self, what, ids):
@@ -501,13 +501,13 @@ def test_azure_lists_the_stopped_machines_of_the_subscription(az):
     assert (az / "log").read_text().splitlines()[0] == (
         "rest --url "
         "/subscriptions/sub/providers/Microsoft.Compute/virtualMachines?api-version=2024-11-01"
-        "&statusOnly=true --output json"
+        "&statusOnly=true --output json --only-show-errors"
     )
 
 
 def test_azure_starts_and_deallocates_all_machines_with_one_command(az):
-    operate.run(AZURE.start(["a", "b"]))
-    operate.run(AZURE.stop(["a", "b"]))
+    AZURE.start(["a", "b"])
+    AZURE.stop(["a", "b"])
 
     assert (az / "log").read_text().splitlines() == [
         "vm start --ids a b --output json",
@@ -525,7 +525,7 @@ def test_azures_cli_only_warns_if_some_machines_do_not_start(az):
     )
 
     with pytest.raises(operate.ToolError) as caught:
-        operate.run(AZURE.start(["a", "b"]))
+        AZURE.start(["a", "b"])
 
     assert (
         str(caught.value)
@@ -541,7 +541,7 @@ def test_a_missing_login_stops_only_the_commands_that_need_it(az):
     assert find(make_stack()) == power.Stopped()
     with pytest.raises(
         operate.ToolError,
-        match="'az rest --url' failed: Please run 'az login' to setup account",
+        match="'az rest' failed: Please run 'az login' to setup account",
     ):
         power.wake(open_stack(make_stack(), AZURE, connect_to(make_machines())))
 
@@ -549,8 +549,8 @@ def test_a_missing_login_stops_only_the_commands_that_need_it(az):
 def test_a_missing_cli_is_named(monkeypatch):
     monkeypatch.setenv("PATH", "/nowhere")
 
-    with pytest.raises(operate.ToolError, match="The Azure CLI 'az' cannot be started"):
-        operate.run(AZURE.start(["a"]))
+    with pytest.raises(operate.ToolError, match="The program az cannot be started"):
+        AZURE.start(["a"])
 
 
 def test_a_machine_of_the_users_own_is_neither_stopped_nor_missed(switch):
