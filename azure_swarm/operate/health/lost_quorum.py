@@ -62,6 +62,12 @@ def explain_lost_quorum(
         steps = "up"
 
     if observation.autolock:
+        # A worker that stays in the old swarm would prevent the start of a new swarm.
+        names += [
+            host.name
+            for host in observation.hosts
+            if host.name not in names and host.membership.get("NodeID")
+        ]
         chain = [commands.on(name, "docker swarm leave --force") for name in names]
         chain += [commands.make("refresh", FORCE=True), commands.make("up")]
         return messages.Finding(_LOST, f"{why} {_START_ANEW}", " && ".join(chain))
