@@ -11,6 +11,7 @@ from azure_swarm import defaults, hints, operate, ssh
 from azure_swarm.operate import clouds, messages, projects, settings_files
 from azure_swarm.operate.stack import backends, clusters, events, pulumi_cli, state
 from azure_swarm.providers.swarm.transport.hosts import Hosts
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _T = TypeVar("_T")
 SSH_MODULE = "azure_swarm.providers.swarm.transport.ssh_hosts"
@@ -267,6 +268,10 @@ class Stack:
         """
         result: _T = self._connect(access or self.access, work)
         return result
+
+    def ask_swarm(self, work: Callable[[SwarmClient], Awaitable[_T]]) -> _T:
+        """Call `work` with a client of the swarm's managers and return its result."""
+        return self.connect(lambda hosts: work(SwarmClient(hosts, self.swarm.managers)))
 
     def explain_absence(self) -> str:
         """Return an error message, with next steps, for a stack that is not fully deployed."""

@@ -13,7 +13,6 @@ from azure_swarm.operate import terminal
 from azure_swarm.operate.access import archives, openssh, remote_paths, transfers
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
@@ -50,17 +49,16 @@ def run(
         owner=_parse_owner(chown),
     )
 
-    async def find(hosts: Hosts) -> list[remote_paths.RemotePath]:
-        client = SwarmClient(hosts, stack.swarm.managers)
+    async def find(client: SwarmClient) -> list[remote_paths.RemotePath]:
         return await remote_paths.find(stack, client, name, path, int(index or 0))
 
     stack.require_swarm()
     if backup:
         _download_backup(stack, transfer, name, path, backup)
     elif is_upload:
-        _upload(transfer, stack.connect(find))
+        _upload(transfer, stack.ask_swarm(find))
     else:
-        source, *_ = stack.connect(find)
+        source, *_ = stack.ask_swarm(find)
         command = transfers.make_command(transfer.make_sender(source.path), source)
         operate.run(transfer.download(source.host, command))
     return 0
@@ -127,8 +125,7 @@ def _download_backup(
     """Copy a path from a backup, without changing the volume or stopping a service."""
     place = backups.require_disk(stack)
 
-    async def download(hosts: Hosts) -> None:
-        client = SwarmClient(hosts, stack.swarm.managers)
+    async def download(client: SwarmClient) -> None:
         try:
             found = await remote_paths.resolve_name(stack, client, name)
         except operate.ToolError:
@@ -154,4 +151,4 @@ def _download_backup(
             async with restore.attach(azure, host, place, snapshot):
                 await transfer.download(place["host"], command)
 
-    stack.connect(download)
+    stack.ask_swarm(download)

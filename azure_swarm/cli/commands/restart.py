@@ -7,7 +7,6 @@ from azure_swarm.operate.access import tasks
 from azure_swarm.operate.hosts import data_guard, job_runs, restarts
 from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 
@@ -18,8 +17,7 @@ def run(stack: Stack, service: str) -> int:
     """
     swarm = stack.require_swarm()
 
-    async def plan(hosts: Hosts) -> ApiObject:
-        client = SwarmClient(hosts, swarm.managers)
+    async def plan(client: SwarmClient) -> ApiObject:
         found = await tasks.require_service(stack, client, service)
         if automation.find_schedule(found["Spec"]):
             text = await job_runs.plan_run(client, found["ID"])
@@ -27,13 +25,13 @@ def run(stack: Stack, service: str) -> int:
             name = found["Spec"]["Name"]
             _refuse_suspended(stack, name)
             await data_guard.refuse_loss(
-                stack, hosts, "a restart", lambda volume: volume.service == name
+                stack, client.hosts, "a restart", lambda volume: volume.service == name
             )
             text = await restarts.plan_service(client, swarm, found["ID"])
         terminal.show(text)
         return found
 
-    found = stack.connect(plan)
+    found = stack.ask_swarm(plan)
     name = found["Spec"]["Name"]
     if not stack.cloud.confirm(f"Restart {name}?"):
         return 1
@@ -47,8 +45,7 @@ def run(stack: Stack, service: str) -> int:
     deployed = state.find_service(stack.export, name)
     secrets = _list_secrets(stack, name)
 
-    async def restart(hosts: Hosts) -> None:
-        client = SwarmClient(hosts, swarm.managers)
+    async def restart(client: SwarmClient) -> None:
         if is_scheduled:
             await job_runs.run_job(client, found["ID"], terminal.show, secrets)
         else:
@@ -57,7 +54,7 @@ def run(stack: Stack, service: str) -> int:
             )
 
     try:
-        stack.connect(restart)
+        stack.ask_swarm(restart)
     except KeyboardInterrupt:
         terminal.log(f"Interrupted: {rest}.")
         return 130

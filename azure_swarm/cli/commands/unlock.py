@@ -5,8 +5,6 @@ from collections.abc import Callable
 
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.membership import quorum, unlocking
-from azure_swarm.providers.swarm.transport.hosts import Hosts
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 
 def run(stack: Stack, ask: Callable[[str], str] = getpass.getpass) -> int:
@@ -16,14 +14,16 @@ def run(stack: Stack, ask: Callable[[str], str] = getpass.getpass) -> int:
     """
     managers = stack.require_swarm().managers
 
-    async def unlock(hosts: Hosts, key: str) -> list[str]:
-        return await unlocking.unlock_all(SwarmClient(hosts, managers), managers, key)
+    def unlock(key: str) -> list[str]:
+        return stack.ask_swarm(
+            lambda client: unlocking.unlock_all(client, managers, key)
+        )
 
     try:
-        unlocked = stack.connect(lambda hosts: unlock(hosts, stack.unlock_key))
+        unlocked = unlock(stack.unlock_key)
     except quorum.Locked:
         typed_key = ask("Unlock key: ").strip()
-        unlocked = stack.connect(lambda hosts: unlock(hosts, typed_key))
+        unlocked = unlock(typed_key)
 
     if unlocked:
         print(f"Unlocked {', '.join(unlocked)}.")

@@ -59,7 +59,7 @@ async def resolve_name(stack: Stack, client: SwarmClient, name: str) -> ApiObjec
     """Return the service with this full or short name, or else a volume's full name."""
     known: dict[str, ApiObject | str] = {}
     own: set[str] = set()
-    for service in await client.request("GET", "/services") or []:
+    for service in await client.list_services():
         known[Service(service).name] = service
         for volume in homes.list_volumes(service):
             known.setdefault(volume, volume)
@@ -129,12 +129,12 @@ async def _list_tasks(
 
 async def _locate_volume(client: SwarmClient, volume: str) -> tuple[str, str]:
     """Return the only host that stores a volume, and the volume's folder there."""
-    services = await client.request("GET", "/services")
+    services = await client.list_services()
     is_on_disk = any(
         volume in homes.list_data(service, homes.Kind.DISK) for service in services
     )
     folders = {}
-    for node in await client.request("GET", "/nodes"):
+    for node in await client.list_node_objects():
         host = read_hostname(node)
         if not is_on_disk:
             folders[host] = await _find_local_folder(client, host, volume)

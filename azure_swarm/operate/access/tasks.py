@@ -8,7 +8,6 @@ from azure_swarm.engine_api import ApiObject, NodeFacts, Task, rollout_status
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.services import convergence
-from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 
@@ -52,16 +51,14 @@ async def require_service(stack: Stack, client: SwarmClient, name: str) -> ApiOb
     while the `up` that creates it is still waiting.
     Raise a `ToolError` unless exactly one existing service matches.
     """
-    listed = await client.request("GET", "/services") or []
-    services = {service["Spec"]["Name"]: service for service in listed}
+    services = await client.index_services()
     full_name = choose_service(stack, name, services)
     if full_name not in services:
         raise operate.ToolError(
             f"The swarm has no service {full_name}. "
             f"Run '{stack.hints.make('up')}' to create it."
         )
-    service: ApiObject = services[full_name]
-    return service
+    return services[full_name]
 
 
 def find_container(stack: Stack, service: str) -> Container:
@@ -78,8 +75,7 @@ def find_container(stack: Stack, service: str) -> Container:
 def locate(stack: Stack, name: str) -> Location:
     """Query the swarm for a service's containers, or raise a `ToolError` if it is not found."""
 
-    async def ask_swarm(hosts: Hosts) -> Location:
-        client = SwarmClient(hosts, stack.swarm.managers)
+    async def read(client: SwarmClient) -> Location:
         service = await require_service(stack, client, name)
         _, tasks, nodes = await convergence.read_service(client, service["ID"])
         names = {node["ID"]: read_hostname(node) or node["ID"] for node in nodes}
@@ -101,4 +97,4 @@ def locate(stack: Stack, name: str) -> Location:
             hosts=names,
         )
 
-    return stack.connect(ask_swarm)
+    return stack.ask_swarm(read)

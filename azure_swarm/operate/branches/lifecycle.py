@@ -42,11 +42,12 @@ class Update:
         self._stack = stack
         self._plan = _require_sites(stack)
 
-        async def look(hosts: Hosts) -> tuple[list[objects.Object], list[ApiObject]]:
-            client = _make_client(stack, hosts)
-            return await objects.list_all(client), await client.request("GET", "/nodes")
+        async def look(
+            client: SwarmClient,
+        ) -> tuple[list[objects.Object], list[ApiObject]]:
+            return await objects.list_all(client), await client.list_node_objects()
 
-        found, self._nodes = stack.connect(look)
+        found, self._nodes = stack.ask_swarm(look)
         self._host = _require_disk_host(stack, self._nodes)
         _require_template(stack, found)
         self._checkout = deployment.Checkout(stack)
@@ -69,7 +70,9 @@ class Update:
                 present = await own.list_folders()
                 new = sorted(self._branch.volumes.difference(present))
                 originals = [volume.removeprefix(prefix) for volume in new]
-                host = HostDisk(_make_client(stack, hosts), self._host, prefix)
+                host = HostDisk(
+                    SwarmClient(hosts, stack.swarm.managers), self._host, prefix
+                )
                 await fill(host, prefix, originals)
             await own.create_folders(self._branch.volumes)
 
@@ -79,21 +82,19 @@ class Update:
         """Deploy the preview environment's services and routes, and remove obsolete objects."""
         branch = self._branch
 
-        async def remove_obsolete_services(hosts: Hosts) -> None:
-            client = _make_client(self._stack, hosts)
+        async def remove_obsolete_services(client: SwarmClient) -> None:
             await objects.remove_services(client, branch.name, kept=branch.services)
 
         # Remove obsolete services first. Otherwise a renamed database would run twice
         # and both instances would write to the same volume.
-        self._stack.connect(remove_obsolete_services)
+        self._stack.ask_swarm(remove_obsolete_services)
         ids = self._checkout.deploy(branch, self._nodes)
 
-        async def finish(hosts: Hosts) -> None:
-            client = _make_client(self._stack, hosts)
+        async def finish(client: SwarmClient) -> None:
             # The disk may have moved while images were built.
-            nodes = await client.request("GET", "/nodes")
+            nodes = await client.list_node_objects()
             own = files.Files(
-                hosts, _require_disk_host(self._stack, nodes), branch.name
+                client.hosts, _require_disk_host(self._stack, nodes), branch.name
             )
             await own.write_routes(branch.routes)
             try:
@@ -105,7 +106,7 @@ class Update:
                 raise
             await objects.remove_others(client, branch.name, kept=ids)
 
-        self._stack.connect(finish)
+        self._stack.ask_swarm(finish)
 
     async def _wait_for_routes(self) -> None:
         path = branches.make_ready_path(self._branch.name)
@@ -211,10 +212,6 @@ def _require_disk_host(stack: Stack, nodes: Sequence[ApiObject]) -> str:
     )
 
 
-def _make_client(stack: Stack, hosts: Hosts) -> SwarmClient:
-    return SwarmClient(hosts, stack.swarm.managers)
-
-
 def _read_urls(item: objects.Object) -> list[str]:
     return item.labels.get(isolation.URLS_LABEL, "").split()
 
@@ -222,7 +219,7 @@ def _read_urls(item: objects.Object) -> list[str]:
 def list_urls(stack: Stack) -> dict[str, list[str]]:
     """Return the URLs of every preview environment on the swarm, keyed by its name."""
     stack.require_swarm()
-    found = stack.connect(lambda hosts: objects.list_all(_make_client(stack, hosts)))
+    found = stack.ask_swarm(objects.list_all)
     urls: dict[str, list[str]] = {}
     for item in found:
         if item.branch:
@@ -240,17 +237,16 @@ def remove(stack: Stack, name: str) -> None:
         return
     stack.require_swarm()
 
-    async def remove_all(hosts: Hosts) -> None:
-        client = _make_client(stack, hosts)
+    async def remove_all(client: SwarmClient) -> None:
         terminal.log(f"Removing the services of {name}, and then its files.")
         await objects.remove_services(client, name)
         await objects.remove_others(client, name)
-        nodes = await client.request("GET", "/nodes")
+        nodes = await client.list_node_objects()
         for node in filter(constraints.is_ready, nodes):
-            await files.forget_volumes(hosts, read_hostname(node), name)
+            await files.forget_volumes(client.hosts, read_hostname(node), name)
         if stack.swarm.disk is not None:
-            own = files.Files(hosts, _require_disk_host(stack, nodes), name)
+            own = files.Files(client.hosts, _require_disk_host(stack, nodes), name)
             await own.remove_routes(kept=_list_hosts(stack))
             await own.remove_folders()
 
-    stack.connect(remove_all)
+    stack.ask_swarm(remove_all)

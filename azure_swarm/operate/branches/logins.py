@@ -6,7 +6,6 @@ from azure_swarm.engine_api import Service, names, rollout_status
 from azure_swarm.operate.stack import pulumi_cli, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.services import convergence
-from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 # The resource types that hold the password of an Azure or blob-backed registry.
@@ -29,9 +28,8 @@ def _renew(stack: Stack) -> None:
     logins = state.list_registry_logins(stack.export)
     by_server = {login["serveraddress"]: login for login in logins}
 
-    async def renew_all(hosts: Hosts) -> None:
-        client = SwarmClient(hosts, stack.swarm.managers)
-        for service in await client.request("GET", "/services") or []:
+    async def renew_all(client: SwarmClient) -> None:
+        for service in await client.list_services():
             login = by_server.get(names.get_registry(Service(service).image))
             if not login or names.BRANCH_LABEL not in Service(service).labels:
                 continue
@@ -41,4 +39,4 @@ def _renew(stack: Stack) -> None:
                 path = f"/services/{service['ID']}"
                 await client.change(path, lambda _spec: None, registry_auth=login)
 
-    stack.connect(renew_all)
+    stack.ask_swarm(renew_all)

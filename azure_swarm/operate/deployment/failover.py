@@ -294,7 +294,7 @@ async def _wait_until_down(client: SwarmClient, host: str) -> None:
         f"the managers to notice that {host} is down", _NOTICE_SECONDS
     )
     while True:
-        node = _find_node(await client.request("GET", "/nodes"), host)
+        node = _find_node(await client.list_node_objects(), host)
         if node is None or not constraints.is_ready(node):
             return
         await waiter.pause("the node is ready")
@@ -304,7 +304,7 @@ async def _move_storage_label(client: SwarmClient, host: str) -> None:
     def relabel(spec: dict[str, Any], *, is_wanted: bool) -> None:
         spec["Labels"] = homes.set_storage_label(spec.get("Labels") or {}, is_wanted)
 
-    nodes = await client.request("GET", "/nodes")
+    nodes = await client.list_node_objects()
     for node in nodes:
         is_wanted = node is _find_node(nodes, host)
         if (homes.STORAGE_LABEL in NodeFacts(node).labels) != is_wanted:

@@ -121,8 +121,7 @@ def run(
     def run_afterwards(host: str, command: str) -> None:
         cleanup.enter_context(openssh.run_afterwards(environment, host, command))
 
-    async def start(hosts: Hosts) -> tuple[ApiObject, pipes.Pipes]:
-        client = SwarmClient(hosts, stack.swarm.managers)
+    async def start(client: SwarmClient) -> tuple[ApiObject, pipes.Pipes]:
         await _remove(client, await _list_forgotten(client))
         owner = await tasks.require_service(stack, client, location.name)
         if volumes is Volumes.WRITE and not arguments:
@@ -131,11 +130,11 @@ def run(
         streams = pipes.Pipes(location.hosts[node], f"/tmp/{name}", has_terminal)
         _explain_volumes(stack, owner, volumes, streams.host)
         if volumes is not Volumes.NONE:
-            await _explain_anonymous_volumes(hosts, owner, streams.host)
+            await _explain_anonymous_volumes(client.hosts, owner, streams.host)
 
         run_afterwards(streams.host, f"rm -rf {streams.folder}")
         job = Service(make_spec(owner, name, arguments, volumes))
-        container = await streams.create(hosts, job.container)
+        container = await streams.create(client.hosts, job.container)
         spec = job.copy_with("ContainerSpec", container)
         constraints.replace_constraints(spec, (), [f"node.id=={node}"])
         task = await _start_job(stack, client, spec)
@@ -143,8 +142,7 @@ def run(
             raise await _explain_failure(client, task)
         return task, streams
 
-    async def finish(hosts: Hosts) -> int:
-        client = SwarmClient(hosts, stack.swarm.managers)
+    async def finish(client: SwarmClient) -> int:
         ended = await _wait_for_task(client, task["ServiceID"], _ENDED)
         if Task(ended).state == "complete":
             return 0
@@ -152,22 +150,19 @@ def run(
             return int(code[1])
         raise await _explain_failure(client, ended)
 
-    async def remove_job(hosts: Hosts) -> None:
-        await _remove_named(SwarmClient(hosts, stack.swarm.managers), name)
-
     with cleanup:
         # If this process is killed or disconnected, the manager removes the job.
         run_afterwards(location.leader, f"docker service rm {name}")
         try:
-            task, streams = stack.connect(start)
+            task, streams = stack.ask_swarm(start)
             if not streams.relay(environment, Task(task).container_id):
                 raise operate.ToolError(
                     f"The connection to the command on {streams.host} was lost. "
                     "Its input and output may be incomplete."
                 )
-            return stack.connect(finish)
+            return stack.ask_swarm(finish)
         finally:
-            stack.connect(remove_job)
+            stack.ask_swarm(lambda client: _remove_named(client, name))
 
 
 def _refuse_second_server(service: ApiObject) -> None:
@@ -274,12 +269,10 @@ async def _list_forgotten(client: SwarmClient) -> list[ApiObject]:
     limit = datetime.datetime.now(datetime.UTC) - datetime.timedelta(hours=1)
     old = {
         task["ServiceID"]
-        for task in rollout_status.list_in(
-            await convergence.list_tasks(client, {}), *_ENDED
-        )
+        for task in rollout_status.list_in(await client.list_tasks(), *_ENDED)
         if datetime.datetime.fromisoformat(task["Status"]["Timestamp"]) < limit
     }
-    services = await client.request("GET", "/services") or []
+    services = await client.list_services()
     jobs = [one for one in services if names.RUN_LABEL in Service(one).labels]
     return [job for job in jobs if job["ID"] in old]
 

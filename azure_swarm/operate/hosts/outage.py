@@ -114,7 +114,7 @@ async def _list_heard(stack: Stack, hosts: Hosts, suspects: list[str]) -> list[s
     # Without a quorum, nobody hears from them.
     with contextlib.suppress(kit.ResourceError, TimeoutError):
         async with asyncio.timeout(CONNECT_SECONDS):
-            nodes = await SwarmClient(hosts, managers).request("GET", "/nodes")
+            nodes = await SwarmClient(hosts, managers).list_node_objects()
         ready = [read_hostname(node) for node in nodes if constraints.is_ready(node)]
         pairs = itertools.product(suspects, ready)
         return [host for host, name in pairs if host_names.matches(name, host)]

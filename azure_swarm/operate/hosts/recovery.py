@@ -20,7 +20,7 @@ from azure_swarm.engine_api.nodes import LocalState
 from azure_swarm.operate import terminal
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.membership import unlocking
-from azure_swarm.providers.swarm.services import convergence, restart_stopped
+from azure_swarm.providers.swarm.services import restart_stopped
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.absence import (
     QuorumLost,
@@ -166,7 +166,7 @@ class Managers:
         know yet which of their tasks have ended.
         """
         client = SwarmClient(hosts, self.names)
-        services = await client.request("GET", "/services") or []
+        services = await client.list_services()
         ids = {
             service["ID"]
             for service in services
@@ -201,7 +201,7 @@ class Managers:
     ) -> None:
         """Wait until each named service that should run has a task, or raise `ToolError`."""
         client = SwarmClient(hosts, self.names)
-        services = await client.request("GET", "/services") or []
+        services = await client.list_services()
         missing = [service for service in services if Service(service).name in names]
         waiter = waiting.Waiter("the services to run", seconds)
         try:
@@ -251,7 +251,7 @@ async def _has_reported(client: SwarmClient, host: str, services: Set[str]) -> b
         return False
 
     engine = await client.hosts.engine(host)
-    for task in await convergence.list_tasks(client, {"node": [view.node_id]}):
+    for task in await client.list_tasks({"node": [view.node_id]}):
         if task["ServiceID"] not in services:
             continue
         status = task["Status"]

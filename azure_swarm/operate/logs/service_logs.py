@@ -5,7 +5,6 @@ import contextlib
 import itertools
 
 from azure_swarm import operate
-from azure_swarm.engine_api import Service
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import tasks
 from azure_swarm.operate.logs import entries, host_logs
@@ -43,8 +42,7 @@ class ServiceLogs:
         known: set[str] = set()
         with contextlib.suppress(operate.OptionError, kit.ResourceError, TimeoutError):
             async with asyncio.timeout(_MANAGER_SECONDS):
-                listed = await self._client.request("GET", "/services") or []
-            known = {Service(service).name for service in listed}
+                known = await self._client.index_services()
             return tasks.choose_service(self._stack, name, known)
 
         on_hosts = await asyncio.gather(*(logs.list_services() for logs in self._logs))

@@ -107,7 +107,7 @@ def list_running(stack: Stack) -> list[Any]:
     async def ask(hosts: Hosts) -> list[Any]:
         running = []
         if managers:
-            running += await SwarmClient(hosts, managers).request("GET", "/services")
+            running += await SwarmClient(hosts, managers).list_services()
         for host in host_names:
             engine = await hosts.engine(host)
             query = {"all": "true"}

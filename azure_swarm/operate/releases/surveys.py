@@ -14,7 +14,6 @@ from azure_swarm.engine_api import (
 )
 from azure_swarm.operate.releases import swarm_list
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 
@@ -71,17 +70,13 @@ def take(stack: Stack) -> Survey:
     Raise a `ResourceError` if the managers are unreachable.
     """
 
-    async def ask(hosts: Hosts) -> Survey:
-        client = SwarmClient(hosts, stack.swarm.managers)
-        listed = await client.request("GET", "/tasks") or []
-        services = {}
-        tasks = {}
-        for service in await client.request("GET", "/services") or []:
-            name = service["Spec"]["Name"]
-            services[name] = service
-            tasks[name] = [
-                task for task in listed if task["ServiceID"] == service["ID"]
-            ]
+    async def ask(client: SwarmClient) -> Survey:
+        listed = await client.list_tasks()
+        services = await client.index_services()
+        tasks = {
+            name: [task for task in listed if task["ServiceID"] == service["ID"]]
+            for name, service in services.items()
+        }
         return Survey(await swarm_list.read(client), services, tasks)
 
-    return stack.connect(ask)
+    return stack.ask_swarm(ask)

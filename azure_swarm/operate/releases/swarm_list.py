@@ -12,7 +12,6 @@ from typing import Any
 
 from azure_swarm.engine_api import ApiObject
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.types import objects
 from azure_swarm.releases import origins, record, storage, versions
@@ -66,8 +65,7 @@ def write(stack: Stack, source: record.Record, one_off: Sequence[str]) -> None:
     }
     labels = {_LABEL: json.dumps(listed)}
 
-    async def store(hosts: Hosts) -> None:
-        client = SwarmClient(hosts, stack.swarm.managers)
+    async def store(client: SwarmClient) -> None:
         if config := await _find_config(client):
             path = f"/configs/{config['ID']}"
             await client.change(path, lambda spec: spec.update(Labels=labels))
@@ -76,7 +74,7 @@ def write(stack: Stack, source: record.Record, one_off: Sequence[str]) -> None:
             body = {"Name": _NAME, "Labels": labels, "Data": "Cg=="}
             await client.request("POST", "/configs/create", body=body)
 
-    stack.connect(store)
+    stack.ask_swarm(store)
 
 
 def make_row(release: record.Release) -> dict[str, Any]:

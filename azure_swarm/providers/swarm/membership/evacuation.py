@@ -213,9 +213,9 @@ async def _refuse_last_of_platform(
 
     Unlike a placement constraint, a platform mismatch is not a restriction that the user intended.
     """
-    nodes = await client.request("GET", "/nodes")
+    nodes = await client.list_node_objects()
     others = [node for node in nodes if node["ID"] != node_id]
-    tasks = await convergence.list_tasks(client, {"node": [node_id]})
+    tasks = await client.list_tasks({"node": [node_id]})
     running = {task["ServiceID"] for task in rollout_status.list_in(tasks, "running")}
 
     stranded = []
@@ -248,8 +248,8 @@ async def _find_and_hold_staying(
     If the node is coming back (`returns`), services with local data stay too, and are pinned to the
     node with a placement constraint.
     """
-    nodes = await client.request("GET", "/nodes")
-    tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
+    nodes = await client.list_node_objects()
+    tasks = await client.list_tasks({"desired-state": ["running"]})
     hold = functools.partial(constraints.hold_on_node, node_id=node_id)
 
     staying = []
@@ -284,7 +284,7 @@ async def _move(
     exclude = functools.partial(constraints.exclude_node, node_id=node_id)
     presence = Presence(serves=False, is_only=False)
     try:
-        tasks = await convergence.list_tasks(client, {"service": [service_id]})
+        tasks = await client.list_tasks({"service": [service_id]})
         presence = find_presence(service, tasks, node_id, host_time)
         await client.change(f"/services/{service_id}", exclude)
         baseline = rollout_status.make_baseline(tasks)
@@ -385,10 +385,10 @@ async def take_back(client: SwarmClient, node_id: str, seconds: float) -> None:
 
     Wait until the services that had stopped are running again.
     """
-    tasks = await convergence.list_tasks(client, {})
+    tasks = await client.list_tasks()
     alive = {task["ServiceID"] for task in tasks if Task(task).keeps_running}
     hold = functools.partial(constraints.hold_on_node, node_id=node_id)
-    for service in await client.request("GET", "/services") or []:
+    for service in await client.list_services():
         is_excluded = node_id in constraints.list_excluded_nodes(service["Spec"])
         if is_excluded and service["ID"] not in alive:
             # Pin the service to this node, because it would fail again elsewhere.
@@ -433,7 +433,7 @@ async def await_drained(
         await await_end(client, node_id, None, f"the tasks of node '{host}'", seconds)
     except waiting.DeadlineReached:
         busy = {task["ServiceID"] for task in await _list_started(client, node_id)}
-        services = await client.request("GET", "/services") or []
+        services = await client.list_services()
         jobs = {
             service["ID"]: service["Spec"]["Name"]
             for service in services
@@ -474,7 +474,7 @@ async def await_end(
 
 async def _list_started(client: SwarmClient, node_id: str) -> list[ApiObject]:
     """List a node's tasks whose containers run, even if they are not healthy yet."""
-    tasks = await convergence.list_tasks(client, {"node": [node_id]})
+    tasks = await client.list_tasks({"node": [node_id]})
     return rollout_status.list_in(tasks, "starting", "running")
 
 
@@ -485,14 +485,14 @@ async def release(client: SwarmClient, node_id: str, seconds: float) -> None:
     pinned to the node is then unpinned only once it is running, because its tasks could otherwise
     start elsewhere. If it does not start in time, it stays pinned until its next update.
     """
-    nodes = await client.request("GET", "/nodes")
+    nodes = await client.list_node_objects()
     takes_tasks = any(
         node["ID"] == node_id and constraints.takes_tasks(node) for node in nodes
     )
     free = functools.partial(constraints.free_from_node, node_id=node_id)
 
     held = []
-    for service in await client.request("GET", "/services") or []:
+    for service in await client.list_services():
         is_held = constraints.is_held(service["Spec"], node_id)
         if is_held and takes_tasks:
             held.append(service["ID"])
@@ -540,9 +540,9 @@ async def _await_complete(client: SwarmClient, service_id: str, seconds: float) 
 async def _list_services_on(client: SwarmClient, node_id: str, mode: str) -> list[Any]:
     """List the services of a mode, "Replicated" or "Global", with tasks on a node."""
     filters = {"node": [node_id], "desired-state": ["running"]}
-    tasks = await convergence.list_tasks(client, filters)
+    tasks = await client.list_tasks(filters)
     ids = {task["ServiceID"] for task in tasks}
-    services = await client.request("GET", "/services") or []
+    services = await client.list_services()
     return [
         service
         for service in services

@@ -358,9 +358,9 @@ class Membership:
         while True:
             info = await client.request("GET", "/info")
             managers_now = successors.read_time(info["SystemTime"])
-            services = await client.request("GET", "/services") or []
-            tasks = await client.request("GET", "/tasks") or []
-            nodes = await client.request("GET", "/nodes")
+            services = await client.list_services()
+            tasks = await client.list_tasks()
+            nodes = await client.list_node_objects()
 
             # Do not await between reading `retired` and adding this node to it. Another node could
             # retire in between.

@@ -86,7 +86,7 @@ class Traffic:
     async def _gets_requests(self) -> bool:
         if not self._drain_seconds:
             return False
-        return bool(await self._client.request("GET", "/services"))
+        return bool(await self._client.list_services())
 
     async def resume(self) -> None:
         """Remove the marker files that keep the host out of load balancer rotation."""

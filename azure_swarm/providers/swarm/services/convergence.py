@@ -4,9 +4,8 @@ The convergence timeout measures time without progress, because the total durati
 depends on the service's settings.
 """
 
-import json
 import math
-from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 
 from azure_swarm.engine_api import (
     ApiObject,
@@ -37,7 +36,7 @@ async def read_service(
 ) -> tuple[ApiObject, list[ApiObject], Sequence[ApiObject]]:
     """Return a service, its tasks and the nodes."""
     service = await client.request("GET", f"/services/{service_id}")
-    tasks = await list_tasks(client, {"service": [service_id]})
+    tasks = await client.list_tasks({"service": [service_id]})
     nodes = await client.read_shared("/nodes", _NODES_SECONDS)
     return service, tasks, nodes
 
@@ -61,21 +60,11 @@ async def _read_services(
     ids: Sequence[str],
 ) -> tuple[dict[str, ApiObject], list[ApiObject]]:
     """Return the services by id and their tasks, or empty results if any service was deleted."""
-    query = {"filters": json.dumps({"id": ids})}
-    services = await client.request("GET", "/services", query=query) or []
-    tasks = await ignore_missing(list_tasks(client, {"service": ids}))
+    services = await client.list_services({"id": ids})
+    tasks = await ignore_missing(client.list_tasks({"service": ids}))
     if tasks is None:
         return {}, []
     return {service["ID"]: service for service in services}, tasks
-
-
-async def list_tasks(
-    client: SwarmClient,
-    filters: Mapping[str, Sequence[str]],
-) -> list[ApiObject]:
-    """List the tasks that match filters of the Engine API."""
-    query = {"filters": json.dumps(filters)}
-    return await client.request("GET", "/tasks", query=query) or []
 
 
 async def wait_until_complete(
@@ -312,4 +301,4 @@ async def _list_named_tasks(
     names: Sequence[str],
 ) -> list[ApiObject]:
     # Filter by name, because Docker responds with 404 to a filter on a deleted service's id.
-    return await list_tasks(client, {"name": names})
+    return await client.list_tasks({"name": names})

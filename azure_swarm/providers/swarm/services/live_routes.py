@@ -1,7 +1,6 @@
 """Reads and replaces the routes of the running proxies (docs/adr/releases.md)."""
 
 import base64
-import json
 from typing import Any
 
 from azure_swarm import values
@@ -70,7 +69,7 @@ async def _read(client: SwarmClient) -> str:
 async def _write(client: SwarmClient, routes: str) -> None:
     """Replace the routes. The service's monitoring period lets every proxy fetch them."""
     service = await _find_service(client)
-    tasks = await convergence.list_tasks(client, {"service": [service["ID"]]})
+    tasks = await client.list_tasks({"service": [service["ID"]]})
     # A killed update may have written these routes without waiting for them.
     is_updating = rollout_status.get_update_state(service) == "updating"
     if routes != await _read(client):
@@ -113,8 +112,7 @@ async def _index_configs(client: SwarmClient) -> dict[str, str]:
 
 
 async def _find_service(client: SwarmClient) -> Any:
-    query = {"filters": json.dumps({"name": [routing.SERVICE]})}
-    services = await client.request("GET", "/services", query=query)
+    services = await client.list_services({"name": [routing.SERVICE]})
     return next((one for one in services if Service(one).name == routing.SERVICE), None)
 
 

@@ -52,7 +52,7 @@ async def detach_services(
     """
     entries = []
     others = []
-    for service in await client.request("GET", "/services") or []:
+    for service in await client.list_services():
         spec = Service(service)
         if not any(network["Target"] == network_id for network in spec.networks):
             continue
@@ -89,7 +89,7 @@ async def _detach(
         spec.update(live.copy_with("Networks", others))
 
     name = service["Spec"]["Name"]
-    tasks = await convergence.list_tasks(client, {"service": [service["ID"]]})
+    tasks = await client.list_tasks({"service": [service["ID"]]})
     baseline = rollout_status.make_baseline(tasks)
     await client.change(f"/services/{service['ID']}", leave)
     await convergence.wait_until_complete(

@@ -26,7 +26,7 @@ async def place(
     if not wanted or not service.has_known_placement:
         return spec
 
-    nodes = await client.request("GET", "/nodes")
+    nodes = await client.list_node_objects()
     present = _describe_misfits(spec, wanted, nodes)
     if present and not own:
         context.warn(
@@ -46,7 +46,7 @@ async def refuse_foreign(client: SwarmClient, name: str, spec: Plain) -> None:
     wanted = service.platforms
     if not wanted or service.replicas == 0:
         return
-    nodes = await client.request("GET", "/nodes")
+    nodes = await client.list_node_objects()
     if present := _describe_misfits(spec, wanted, nodes):
         raise kit.ResourceError(
             f"Service '{name}' asks for the platform {platforms.describe(wanted)}, "

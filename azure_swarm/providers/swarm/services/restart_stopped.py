@@ -19,7 +19,7 @@ from azure_swarm.engine_api import (
     homes,
     rollout_status,
 )
-from azure_swarm.providers.swarm.services import changes, convergence
+from azure_swarm.providers.swarm.services import changes
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -191,11 +191,11 @@ async def start_again(client: SwarmClient, is_chosen: Choice) -> list[ApiObject]
 
 
 async def _list_down(client: SwarmClient, is_chosen: Choice) -> list[ApiObject]:
-    services = await client.request("GET", "/services") or []
+    services = await client.list_services()
     if not any(may_stay_down(service["Spec"]) for service in services):
         return []
-    tasks = await convergence.list_tasks(client, {})
-    nodes = await client.request("GET", "/nodes")
+    tasks = await client.list_tasks()
+    nodes = await client.list_node_objects()
     return [
         service
         for service in services

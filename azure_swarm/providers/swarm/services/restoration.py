@@ -269,7 +269,7 @@ async def _write(
         live.clear()
         live.update(spec)
 
-    tasks = await convergence.list_tasks(client, {"service": [service_id]})
+    tasks = await client.list_tasks({"service": [service_id]})
     path = f"/services/{service_id}"
     await client.change(path, overwrite, registry_auth=source.get("registryAuth"))
     return rollout_status.make_baseline(tasks)

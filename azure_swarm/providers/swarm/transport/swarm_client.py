@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import functools
+import json
 import math
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any, TypeVar
@@ -41,6 +42,7 @@ _ABSENCE_SECONDS = 30
 # How long a preview waits for a response.
 _PREVIEW_SECONDS = 20
 _T = TypeVar("_T")
+_Filters = Mapping[str, Sequence[str]]
 _Listing = asyncio.Task[list[ApiObject] | None]
 
 
@@ -347,6 +349,27 @@ class SwarmClient:
         answer: _T = await self._rounds[read].join(key)
         return answer
 
+    async def list_services(self, filters: _Filters | None = None) -> list[ApiObject]:
+        """List the services that match filters of the Engine API, or all services."""
+        return await self._list("/services", filters)
+
+    async def index_services(self) -> dict[str, ApiObject]:
+        """Return all services by name."""
+        services = await self.list_services()
+        return {service["Spec"]["Name"]: service for service in services}
+
+    async def list_tasks(self, filters: _Filters | None = None) -> list[ApiObject]:
+        """List the tasks that match filters of the Engine API, or all tasks."""
+        return await self._list("/tasks", filters)
+
+    async def list_node_objects(self) -> list[ApiObject]:
+        """List the nodes as the Engine API reports them, without waiting for heartbeats."""
+        return await self._list("/nodes", None)
+
+    async def _list(self, path: str, filters: _Filters | None) -> list[ApiObject]:
+        query = {"filters": json.dumps(filters)} if filters else None
+        return await self.request("GET", path, query=query) or []
+
     async def list_nodes(self) -> list[Node]:
         """List the nodes.
 
@@ -355,7 +378,7 @@ class SwarmClient:
         what = "the new leader to receive heartbeats from all nodes"
         waiter = waiting.Waiter(what, _ELECTION_SECONDS)
         while True:
-            answer = await self.request("GET", "/nodes")
+            answer = await self.list_node_objects()
             listed = [nodes.read_node(node) for node in answer]
             unheard = [node.hostname for node in listed if node.unheard]
             if not unheard:

@@ -16,7 +16,6 @@ from azure_swarm.engine_api import Service, Task, names, rollout_status
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
-from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
@@ -339,8 +338,8 @@ class Secret(_Content):
 
         wanted = hashlib.sha256(base64.b64decode(inputs["data"])).hexdigest()
         secret_id = existing["ID"]
-        tasks = await convergence.list_tasks(client, {"desired-state": ["running"]})
-        nodes = await client.request("GET", "/nodes")
+        tasks = await client.list_tasks({"desired-state": ["running"]})
+        nodes = await client.list_node_objects()
         hosts = {node["ID"]: read_hostname(node) for node in nodes}
 
         # The host and container id of each running task that uses the secret.

@@ -25,7 +25,7 @@ async def finish(client: SwarmClient) -> None:
     if _UNFINISHED not in (swarm["Spec"].get("Labels") or {}):
         return
     # Services that somebody deployed after an interrupted run need the network.
-    is_used = bool(await client.request("GET", "/services"))
+    is_used = bool(await client.list_services())
     waiter = waiting.Waiter("the swarm's new network 'ingress'", _SECONDS)
     while True:
         networks = await client.request("GET", "/networks")

@@ -150,9 +150,9 @@ async def sweep(client: SwarmClient, warn: Callable[[str], None]) -> None:
 
 async def _list_needed_specs(client: SwarmClient) -> list[Plain]:
     """List all service specs, plus the previous specs that unfinished updates may roll back to."""
-    services = await client.request("GET", "/services") or []
-    tasks = await client.request("GET", "/tasks") or []
-    nodes = await client.request("GET", "/nodes")
+    services = await client.list_services()
+    tasks = await client.list_tasks()
+    nodes = await client.list_node_objects()
     specs = []
     for service in services:
         specs.append(service["Spec"])

@@ -177,7 +177,7 @@ class Swarm(kit.ResourceType):
         """
 
         async def changes_mounts(client: SwarmClient) -> bool:
-            services = await client.request("GET", "/services") or []
+            services = await client.list_services()
             return bool(mount_changes.list_affected(client, services))
 
         async def needs_repair(client: SwarmClient) -> bool:

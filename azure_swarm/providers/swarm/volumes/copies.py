@@ -180,9 +180,9 @@ def list_suitable(spec: ApiObject, nodes: Sequence[ApiObject]) -> list[str]:
 
 async def read_swarm(client: SwarmClient) -> Facts:
     """Read the swarm's services, tasks and nodes from the managers."""
-    services = await client.request("GET", "/services") or []
-    tasks = await client.request("GET", "/tasks") or []
-    nodes = await client.request("GET", "/nodes") or []
+    services = await client.list_services()
+    tasks = await client.list_tasks()
+    nodes = await client.list_node_objects()
     # A lost machine and its replacement have the same name.
     ready = {read_hostname(node) for node in nodes if constraints.is_ready(node)}
     silent = frozenset(map(read_hostname, nodes)) - ready

@@ -96,7 +96,7 @@ class DiskMove:
         return not users.list_waiting() and await self._is_in_place()
 
     async def _read_users(self) -> disk_users.Users:
-        services = await self._client.request("GET", "/services") or []
+        services = await self._client.list_services()
         return disk_users.Users(services, self._services)
 
     async def _is_in_place(self) -> bool:
@@ -379,7 +379,7 @@ class DiskMove:
             await on_host.mount(self._inputs["sizeGib"])
 
     async def _list_labelled(self) -> list[str]:
-        nodes = await self._client.request("GET", "/nodes")
+        nodes = await self._client.list_node_objects()
         return [read_hostname(node) for node in nodes if disk.is_on(node)]
 
     def _make_machine_id(self, host: str) -> str:
@@ -423,7 +423,7 @@ class DiskMove:
         try:
             await self._unmount(host)
         except HostUnreachable:
-            nodes = await self._client.request("GET", "/nodes")
+            nodes = await self._client.list_node_objects()
             if any(constraints.is_ready(node) for node in _list_named(nodes, host)):
                 raise
             self._context.progress(f"stopping {host}, which does not respond")
@@ -506,7 +506,7 @@ class DiskMove:
 
         An empty `host` removes the label from all nodes.
         """
-        nodes = await self._client.request("GET", "/nodes")
+        nodes = await self._client.list_node_objects()
         for node in nodes:
             wanted = (
                 constraints.is_ready(node)

@@ -119,8 +119,8 @@ async def stop(
     what = f"the tasks of {name(services)} to end"
     waiter = waiting.Waiter(what, context.timeout or STOP_SECONDS)
     while True:
-        tasks = await convergence.list_tasks(client, {"service": ids})
-        nodes = await client.request("GET", "/nodes")
+        tasks = await client.list_tasks({"service": ids})
+        nodes = await client.list_node_objects()
         meant = [task for task in tasks if is_meant(Task(task).spec)]
         left = _list_placed(meant, nodes)
         if not left:
@@ -221,7 +221,7 @@ async def start(
     ids = {service["ID"] for service in services}
     paused = [
         service
-        for service in await client.request("GET", "/services") or []
+        for service in await client.list_services()
         if service["ID"] in ids and disk.is_paused(service["Spec"])
     ]
     if not paused:

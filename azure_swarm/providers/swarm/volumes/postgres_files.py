@@ -37,8 +37,7 @@ async def check_plan(client: SwarmClient, accepted: ApiObject) -> None:
         image = Service(spec).image
         if not image:
             continue
-        services = await client.request("GET", "/services") or []
-        live = next((one for one in services if Service(one).name == name), None)
+        live = (await client.index_services()).get(name)
         is_pulled = image == Service(live).labels.get(databases.IMAGE_LABEL)
         if is_pulled or spec != accepted.get(name):
             await check(client, name, await images.Images().predict(client, spec, live))

@@ -126,7 +126,7 @@ async def _set_owners(client: SwarmClient, spec: ApiObject) -> None:
     for mount in Service(spec).volumes if owner and disk.follows(spec) else ():
         is_writable = disk.is_plain(mount) and not mount.get("ReadOnly")
         if is_writable and mount["VolumeOptions"].get("NoCopy"):
-            for node in filter(disk.is_on, await client.request("GET", "/nodes")):
+            for node in filter(disk.is_on, await client.list_node_objects()):
                 await HostDisk(client, read_hostname(node)).set_owner(
                     mount["Source"], owner
                 )

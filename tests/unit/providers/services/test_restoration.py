@@ -9,7 +9,7 @@ import pytest
 from azure_swarm import hints, values
 from azure_swarm.engine_api import Service, Task
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import convergence
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import memory_tasks, swarm_provider
 
 _GOOD = "web@sha256:1"
@@ -188,19 +188,19 @@ def test_a_server_that_restarts_only_on_failure_is_restored(provider):
 def _reject_new_tasks(provider, monkeypatch, *first_faults):
     """Fail the pulls of a new image, and keep five tasks as swarm does."""
     start = memory_tasks._start
-    list_tasks = convergence.list_tasks
+    list_tasks = SwarmClient.list_tasks
     faults = iter(first_faults)
 
     def pull(task, fault):
         is_new = Service(Task(task).spec).image != _GOOD
         return start(task, next(faults, "offline") if is_new else fault)
 
-    async def list_newest(client, filters):
+    async def list_newest(client, filters=None):
         tasks = await list_tasks(client, filters)
         return sorted(tasks, key=lambda task: task["CreatedAt"])[-5:]
 
     monkeypatch.setattr(memory_tasks, "_start", pull)
-    monkeypatch.setattr(convergence, "list_tasks", list_newest)
+    monkeypatch.setattr(SwarmClient, "list_tasks", list_newest)
     provider.swarm.objects.digests["web:2"] = "sha256:2"
 
 
