@@ -13,6 +13,9 @@ import yaml
 
 from azure_swarm import hints
 
+NEW_SECRET = "gets a new secret value for "
+"""Precedes the variables in the provider's note, from which a preview's summary reads them."""
+
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 # Forks of the first releases call `platform.deploy` themselves.
 _STANDARD_PROGRAM = re.compile(

@@ -92,8 +92,8 @@ class FakePulumi:
         self.commands.append(" ".join(arguments))
         return 7 if arguments[0] == self.failing else 0
 
-    def follow_preview(self, _listener, *options):
-        return pulumi_cli.Report(self.run("preview", *options))
+    def follow(self, _listener, *arguments):
+        return self.run(*arguments)
 
     def run_with_report(self, *arguments, listener=None):
         self.commands.append(" ".join(arguments))

@@ -89,7 +89,7 @@ def test_the_confirmation_shows_the_preview_and_a_no_changes_nothing(fast_lab, a
 
 def test_a_note_appears_when_it_first_applies_and_a_warning_every_time(fast_lab):
     ada = fast_lab.start({"web": WEB | {"privileged": True, "ports": ["81:80"]}})
-    ada.set("dev", publicPorts=[], backups={"schedule": "daily", "keep": 7})
+    ada.set("dev", publicPorts=[], backups={"schedule": "0 3 * * *", "keepDays": 7})
     ada.commit()
     first = ada.must("up --yes --json").json
     bob = ada.clone("bob")

@@ -11,9 +11,8 @@ from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.branches import lifecycle
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.volumes import snapshots
-from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
+from azure_swarm.providers.swarm.volumes.host_disk import HostDisk, MissingVolume
 
 # Double hyphens are reserved: they separate a preview environment's name from the name
 # of an additional application.
@@ -97,9 +96,7 @@ def _up(stack: Stack, name: str, backup: str, as_json: bool) -> int:
                 await host.begin_restore()
                 try:
                     await restore.fetch(azure, host, place, volume, chosen)
-                except kit.ResourceError as error:
-                    if "The backup has no volume" not in str(error):
-                        raise
+                except MissingVolume:
                     terminal.log(
                         f"{prefix}{volume} starts empty: it is not in the backup."
                     )

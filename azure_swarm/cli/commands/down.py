@@ -6,6 +6,7 @@ from azure_swarm.engine_api import disk
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.deployment import repairs, runs
+from azure_swarm.operate.display import runners
 from azure_swarm.operate.health import last_backup
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
@@ -37,7 +38,7 @@ def run(stack: Stack) -> int:
     for cluster in stack.list_clusters():
         _warn_of_data_loss(cluster)
     options = [] if stack.cloud.is_real else runs.choose_unattended_options(stack)
-    if code := stack.run("destroy", *options):
+    if code := _choose_runner(stack).destroy(options):
         return code
     if not stack.cloud.is_real:
         # Without --preserve-config, Pulumi would delete the stack's settings file,
@@ -48,7 +49,16 @@ def run(stack: Stack) -> int:
 
     for domain in ours:
         context_rm.remove(domain)
+    print(f"Destroyed stack {stack.name}.")
     return 0
+
+
+def _choose_runner(stack: Stack) -> runners.Runner:
+    try:
+        return runners.choose(stack, verbose=False, summary=False, as_json=False)
+    except operate.ToolError:
+        # A stack with invalid settings must still be removable.
+        return runners.Verbose(stack)
 
 
 def _warn_of_data_loss(stack: Stack) -> None:
@@ -69,7 +79,7 @@ def _warn_of_data_loss(stack: Stack) -> None:
     )
     terminal.log(
         f"Destroying the stack deletes the data disk with its volumes ({volumes}) and its "
-        "before-up snapshots. Pulumi shows the disk as retained, but Azure deletes it with "
+        "before-up snapshots. Pulumi only forgets the disk, but Azure deletes it with "
         f"the resource group.\n{backup} "
         f"To keep the current data, first run '{stack.hints.make('backup')}'."
     )

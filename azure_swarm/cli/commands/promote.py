@@ -67,7 +67,7 @@ def run(
         if as_json:
             _print_plan(stack, plan, running, chosen, warnings)
             return 0
-        terminal.show("\n".join([plan.make_table(running), *warnings]))
+        terminal.say("\n".join([plan.make_table(running), *warnings]))
         if code := runner.preview():
             return code
 
@@ -90,7 +90,7 @@ def _print_plan(
     with runners.redirect_text(as_json=True):
         code = preview.preview()
     if code or not preview.plan:
-        raise operate.ToolError(preview.describe_failure("preview"))
+        raise operate.ToolError(preview.last_run.describe_failure("preview"))
 
     steps = [{"op": step.operation, "urn": step.urn} for step in preview.plan.steps]
     report = plan.make_report(running, steps) | {

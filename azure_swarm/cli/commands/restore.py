@@ -9,6 +9,8 @@ from azure_swarm import operate
 from azure_swarm.engine_api import ApiObject, Service, automation, disk, rollout_status
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
+from azure_swarm.operate.deployment import outcomes
+from azure_swarm.operate.health import deployed
 from azure_swarm.operate.hosts import data_guard
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
@@ -27,6 +29,10 @@ from azure_swarm.providers.swarm.volumes.host_disk import COPY_LUN, HostDisk
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 
 _START_SECONDS = 180
+
+
+class _FailedStart(operate.ToolError):
+    """The volume was restored, but a service does not start with it."""
 
 
 def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:
@@ -69,7 +75,7 @@ def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:
 
             taken = backup.created if backup else source.rpartition(".")[2]
             jobs = await _describe_later_jobs(stack, client, taken)
-            terminal.show(
+            terminal.say(
                 f"{volume} will be restored from {origin}. "
                 f"{', '.join(users)} will stop for a moment.{jobs}"
             )
@@ -101,13 +107,21 @@ def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:
                     client, services, state.list_secret_texts(stack.export)
                 )
             except kit.ResourceError as error:
-                raise operate.ToolError(
+                raise _FailedStart(
                     f"{error}\nVolume {volume} now contains the files of {origin}.{remark}{jobs}"
                 ) from error
-            print(f"Restored {volume}.{remark}{jobs}")
+            terminal.say(f"Restored {volume}.{remark}{jobs}")
             return 0
 
-    return stack.connect(restore)
+    try:
+        if code := stack.connect(restore):
+            return code
+    except _FailedStart as error:
+        terminal.report(error, as_json=False)
+        deployed.show_verdict(stack)
+        return 1
+    # A stack whose first update has failed has no URLs yet.
+    return outcomes.conclude(stack, "restore") if stack.outputs else 0
 
 
 def _require_volume(stack: Stack, place: dict[str, Any], name: str, source: str) -> str:
@@ -180,7 +194,7 @@ async def _describe_later_jobs(stack: Stack, client: SwarmClient, since: str) ->
     facts = await copies.read_swarm(client)
     text = ""
     # Swarm forgets the tasks of a removed host, so the time in the state counts too.
-    for name, deployed in state.read_service_times(stack.export).items():
+    for name, modified in state.read_service_times(stack.export).items():
         job = facts.find_service(name)
         if (
             not job
@@ -191,7 +205,7 @@ async def _describe_later_jobs(stack: Stack, client: SwarmClient, since: str) ->
         runs = [
             task["CreatedAt"] for task in facts.tasks if task["ServiceID"] == job["ID"]
         ]
-        if max(map(_make_stamp, [deployed, *runs])) > _make_stamp(since):
+        if max(map(_make_stamp, [modified, *runs])) > _make_stamp(since):
             command = stack.hints.make("restart", SERVICE=name)
             text += (
                 f"\nJob {name} is newer than the restored files, and 'up' does not repeat it. "

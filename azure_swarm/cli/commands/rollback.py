@@ -1,11 +1,14 @@
 """Roll back to an earlier release, without rebuilding images."""
 
+import dataclasses
 import json
 
 from azure_swarm import operate
 from azure_swarm.engine_api import routing
 from azure_swarm.operate import terminal
-from azure_swarm.operate.deployment import repairs, runs
+from azure_swarm.operate.deployment import outcomes, repairs, runs
+from azure_swarm.operate.display import transcript
+from azure_swarm.operate.health import deployed
 from azure_swarm.operate.releases import (
     history,
     image_plans,
@@ -48,9 +51,9 @@ def run(
     rollback.require_images()
     summary = _summarize(stack, plan)
     running = image_plans.list_digests(planner.survey.images)
-    urns = {name: planner.entries[name]["urn"] for name in plan.steps}
     if as_json:
-        steps = [{"op": "update", "urn": urn} for urn in urns.values()]
+        urns = [planner.entries[name]["urn"] for name in plan.steps]
+        steps = [{"op": "update", "urn": urn} for urn in urns]
         number = max(target.number for target in plan.targets.values())
         print(
             json.dumps(
@@ -61,7 +64,9 @@ def run(
 
     if plan.steps:
         rollback.refuse_data_loss()
-        terminal.show(f"Rolling back to {plan.title}:\n{summary.make_table(running)}")
+        changed = {name: summary.digests[name] for name in plan.steps}
+        table = dataclasses.replace(summary, digests=changed).make_table(running)
+        terminal.say(f"Rolling back to {plan.title}:\n{table}")
         if not stack.cloud.confirm(f"Change stack {stack.name}?"):
             return 1
     if code := runs.prepare_stack(stack):
@@ -73,14 +78,16 @@ def run(
     planner.apply_to_record(plan)
     rollback.write_state(planner.record)
     swarm_list.write(stack, planner.record, planner.survey.list_one_off())
-    errors = rollback.update_services()
-    # The refresh also clears the markers that flag services as unfinished in the state.
-    updated = [urns[name] for name in urns if name not in errors]
-    code = repairs.refresh(stack, updated + rollback.list_rerouted())
-    _require_success(plan, errors, planner.record.suggest_deployment(stack.hints))
-    if code == 0:
-        _show_result(stack, plan, planner.record)
-    return code
+    with transcript.show_progress() as progress:
+        errors = rollback.update_services(progress)
+        progress.finish(rollback.refresh(errors, progress))
+    causes = [*errors.values(), *progress.errors]
+    if causes or plan.blocked:
+        _show_failure(plan, causes, planner.record.suggest_deployment(stack.hints))
+        deployed.show_verdict(stack)
+        return 1
+    terminal.say(_describe_result(stack, plan, planner.record))
+    return outcomes.conclude(stack, "rollback")
 
 
 def _summarize(stack: Stack, plan: rollback_plans.Plan) -> image_plans.Plan:
@@ -137,39 +144,32 @@ def _describe_routes(stack: Stack, plan: rollback_plans.Plan) -> list[str]:
     return lines
 
 
-def _require_success(
-    plan: rollback_plans.Plan, errors: dict[str, str], command: str
-) -> None:
-    if not errors and not plan.blocked:
-        return
+def _show_failure(plan: rollback_plans.Plan, errors: list[str], command: str) -> None:
     lines = [f"The rollback to {plan.title} is incomplete."]
-    lines += [*errors.values(), *(plan.left[name] for name in plan.blocked)]
+    lines += [*errors, *(plan.left[name] for name in plan.blocked)]
     if errors:
         lines.append("Fix the cause and repeat the rollback, or name another release.")
     else:
         lines.append(f"Revert the change and run '{command}'.")
-    raise operate.ToolError("\n".join(lines))
+    terminal.log("\n".join(lines))
 
 
-def _show_result(
+def _describe_result(
     stack: Stack, plan: rollback_plans.Plan, stored: record.Record
-) -> None:
-    subject = f"Stack {stack.name} ({', '.join(plan.targets)}) runs {plan.title}"
+) -> str:
     if any(
         stored.holds[name].is_retriable
         for name in plan.steps.keys() & stored.holds.keys()
     ):
         retry = stored.suggest_deployment(stack.hints)
-        print(f"{subject}. To retry the failed promotion, run '{retry}'.")
-    elif plan.steps:
-        print(f"{subject}. Each service stays rolled back until its source changes.")
-    else:
-        listing = stack.hints.make("releases")
-        print(
-            f"{subject} already. To go further back, name a release from '{listing}'."
-        )
-    for sentence in plan.left.values():
-        print(sentence)
+        return f"To retry the failed promotion, run '{retry}'."
+    if plan.steps:
+        return "Each service stays rolled back until its source changes."
+    result = (
+        f"Stack {stack.name} ({', '.join(plan.targets)}) runs {plan.title} already. "
+        f"To go further back, name a release from '{stack.hints.make('releases')}'."
+    )
+    return "\n".join([result, *plan.left.values()])
 
 
 def _lift(
@@ -197,7 +197,7 @@ def _lift(
     for name in lifted:
         del stored.holds[name]
     records.store(stack, stored)
-    print(
+    terminal.say(
         f"Lifted the rollback of {', '.join(lifted)}. The next "
         f"'{stored.suggest_deployment(stack.hints)}' deploys your checkout or promotion, "
         "including the changes that were rolled back."

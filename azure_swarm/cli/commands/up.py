@@ -70,9 +70,7 @@ def deploy(
         return outcomes.Outcome(report.code, report.changes)
 
     _renew_access(stack, report)
-    outcome = outcomes.show_success(stack, runner, report, before)
-    print(f"Took {time.monotonic() - started:.0f} s.")
-    return outcome
+    return outcomes.show_success(stack, runner, report, before, started)
 
 
 def _prepare(stack: Stack) -> int:

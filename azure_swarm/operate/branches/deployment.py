@@ -10,6 +10,7 @@ import os
 import pathlib
 import secrets
 import shutil
+import sys
 import tempfile
 from collections.abc import Sequence
 from typing import Any
@@ -30,8 +31,9 @@ from azure_swarm.compose import scalars
 from azure_swarm.engine_api import ApiObject, NodeFacts, platforms
 from azure_swarm.operate import env_settings, program_values, settings_files, terminal
 from azure_swarm.operate.access import forwarding
+from azure_swarm.operate.display import transcript
 from azure_swarm.operate.health.site_probes import CERTIFICATES
-from azure_swarm.operate.stack import state
+from azure_swarm.operate.stack import events, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.stacks import settings
 
@@ -157,7 +159,10 @@ class Checkout:
                     lambda: program.declare(branch, place),
                     opts=_make_workspace(folder),
                 )
-                run.up(on_output=terminal.log, on_error=terminal.log, color="never")
+                if stack.defaults.shows_summary:
+                    _update_with_summary(run)
+                else:
+                    run.up(on_output=terminal.log, on_error=terminal.log, color="never")
             except automation.CommandError as error:
                 logs = stack.hints.make("logs", SERVICE=f"{branch.name}_SERVICE")
                 raise operate.ToolError(
@@ -181,6 +186,26 @@ class Checkout:
         key, *_ = state.list_current(export, "swarm:index:ServerCertificate")
         seed = name + key["outputs"]["privateKey"]
         return hashlib.sha256(seed.encode()).hexdigest()[:32]
+
+
+def _update_with_summary(run: automation.Stack) -> None:
+    """Run an update, and show its progress on stderr, because stdout is for the URLs."""
+    run.workspace.env_vars = {**run.workspace.env_vars, "PULUMI_OPTION_JSON": "true"}
+    try:
+        with (
+            contextlib.redirect_stdout(sys.stderr),
+            transcript.show_progress() as progress,
+            tempfile.TemporaryFile("a+b", buffering=0) as log,
+            events.follow(log.fileno(), progress),
+        ):
+
+            def append(line: str) -> None:
+                log.write(f"{line}\n".encode())
+
+            run.up(on_output=append, on_error=append)
+    except automation.CommandError:
+        terminal.log(progress.describe_failure("update"))
+        raise
 
 
 def _make_workspace(folder: str) -> automation.LocalWorkspaceOptions:

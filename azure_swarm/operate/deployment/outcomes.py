@@ -1,7 +1,8 @@
-"""Tells the user which release an update has made, and whether its URLs respond."""
+"""Records the release of a successful update, and ends a command with the verdict."""
 
 import collections
 import dataclasses
+import time
 from collections.abc import Sequence
 from typing import Any
 
@@ -17,6 +18,7 @@ from azure_swarm.providers import kit
 from azure_swarm.releases import record
 
 _RESPONSE_SECONDS = 60.0
+_URL_FAILS = "The {} was applied, but a URL does not respond correctly."
 
 
 @dataclasses.dataclass(frozen=True)
@@ -70,28 +72,35 @@ def show_success(
     runner: runners.Runner,
     report: pulumi_cli.Report,
     before: Any,
+    started: float,
 ) -> Outcome:
-    """Show the release and the changes of an update, and wait until the URLs respond.
+    """Show the changes of an update, wait until the URLs respond, and show the verdict.
 
-    `before` is the state at the start of the update.
+    `before` is the state at the start of the update, and `started` is its monotonic time.
     """
-    released = _show_releases(stack) if _has_released(stack, before, report) else []
+    released = _record_releases(stack) if _has_released(stack, before, report) else []
     _show_allowed_losses(stack)
+    _show_spreading_hint(stack, before, report)
     if isinstance(runner, runners.Summary):
-        terminal.show(_count_changes(report))
-        code = deployed.wait_and_show(stack, _RESPONSE_SECONDS, deployed.read_urls)
+        print(_count_changes(report))
     else:
         print(f"{status.make_changes(report.changes)}\n")
-        code = deployed.wait_and_show(stack, _RESPONSE_SECONDS)
+        deployed.show_outputs(stack)
+    terminal.show(f"Took {time.monotonic() - started:.0f} s.")
 
-    error = ""
-    if code:
-        error = "The update was applied, but a URL does not respond correctly."
-        print(f"\n{error}\n'{stack.hints.make('doctor')}' looks for the cause.")
+    code = conclude(stack, "update")
     if code and _has_updated_services(report):
-        print(f"'{stack.hints.make('rollback')}' returns to the previous release.")
-    _show_spreading_hint(stack, before, report)
+        rollback = stack.hints.make("rollback")
+        terminal.say(f"'{rollback}' returns to the previous release.")
+    error = _URL_FAILS.format("update") if code else ""
     return Outcome(code, report.changes, released, _list_urls(stack), error)
+
+
+def conclude(stack: Stack, noun: str) -> int:
+    """End an applied operation with the verdict, and return 1 if a URL or a site is down."""
+    if code := deployed.wait_and_show(stack, _RESPONSE_SECONDS):
+        terminal.say(_URL_FAILS.format(noun))
+    return code
 
 
 def _show_spreading_hint(stack: Stack, before: Any, report: pulumi_cli.Report) -> None:
@@ -99,8 +108,8 @@ def _show_spreading_hint(stack: Stack, before: Any, report: pulumi_cli.Report) -
     verbs = [change.verb for change in report.changes if ":SwarmNode::" in change.urn]
     has_added_hosts = verbs.count("created") > verbs.count("deleted")
     if has_added_hosts and state.read_swarm(before).services:
-        print(
-            "\nSwarm does not move running tasks to a new host. "
+        terminal.say(
+            "Swarm does not move running tasks to a new host. "
             f"'{stack.hints.make('status')}' shows whether a restart would spread them."
         )
 
@@ -132,12 +141,12 @@ def _show_allowed_losses(stack: Stack) -> None:
 
 def _has_updated_services(report: pulumi_cli.Report) -> bool:
     """True if an update has changed a service that existed before."""
-    return any(one.verb == "updated" and is_service(one.urn) for one in report.changes)
+    return any(one.verb == "updated" and _is_service(one.urn) for one in report.changes)
 
 
 def _has_released(stack: Stack, before: Any, report: pulumi_cli.Report) -> bool:
     """True if an update changed a service, or completed an interrupted release of images."""
-    if any(is_service(change.urn) for change in report.changes):
+    if any(_is_service(change.urn) for change in report.changes):
         return True
     return _list_images(before) != _list_images(stack.public.whole_export)
 
@@ -148,12 +157,12 @@ def _list_images(export: Any) -> list[Any]:
     return [clusters.read_outputs(part).get("stacks") for part in parts]
 
 
-def _show_releases(stack: Stack) -> list[record.Release]:
-    """Complete the record after a successful update, copy it to the swarm, and show it."""
+def _record_releases(stack: Stack) -> list[record.Release]:
+    """Complete the record after a successful update, and copy it to the swarm."""
     released = []
     for cluster in stack.list_clusters():
         try:
-            if cluster.outputs.get("stacks") and (release := _show_release(cluster)):
+            if cluster.outputs.get("stacks") and (release := _record_release(cluster)):
                 released.append(release)
         except (operate.ToolError, kit.ResourceError) as error:
             terminal.log(
@@ -162,18 +171,15 @@ def _show_releases(stack: Stack) -> list[record.Release]:
     return released
 
 
-def _show_release(stack: Stack) -> record.Release | None:
+def _record_release(stack: Stack) -> record.Release | None:
     survey = surveys.take(stack)
     stored = records.read(stack, survey)
     records.store(stack, stored)
     if stored.releases:
         swarm_list.write(stack, stored, survey.list_idle())
-    release = None if stored.list_unreleased() else stored.find_running()
-    if release:
-        print(f"Release {release.number}, commit {release.title}.")
-    return release
+    return None if stored.list_unreleased() else stored.find_running()
 
 
-def is_service(urn: str) -> bool:
+def _is_service(urn: str) -> bool:
     """True for the URN of a swarm service."""
     return f"{release_state.SERVICE}::" in urn

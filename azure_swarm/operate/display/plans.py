@@ -1,4 +1,4 @@
-"""Summarizes a preview for a reviewer. Every changed resource appears in the summary."""
+"""Summarizes a preview for a reviewer. The summary of an update names every changed resource."""
 
 import collections
 import dataclasses
@@ -55,6 +55,13 @@ class Plan:
             unchanged = messages.count(self._unchanged, "resource")
             return [screen.Row("Plan", f"No changes to the {unchanged}.")]
         changed = messages.count(len(self.steps), "resource")
+        if not self._unchanged and {one.operation for one in self.steps} == {"delete"}:
+            return [
+                screen.Row("Plan", f"Destroy the stack with its {changed}."),
+                *_describe_others([one for one in self.steps if _is_notable(one)]),
+                *(change.describe("host") for change in self.hosts),
+                *(change.describe("service") for change in self.services),
+            ]
         downtime = [f"{name}: {reason}" for name, reason in self.downtime.items()]
         ports = [
             *_describe_ports("Opens", self.opened),
@@ -111,6 +118,11 @@ def _merge_steps(steps: Sequence[events.Step]) -> list[events.Step]:
             # An earlier update has created the replacement.
             merged.append(dataclasses.replace(step, operation="delete"))
     return merged
+
+
+def _is_notable(step: events.Step) -> bool:
+    """True if the plan of `down` names a resource, rather than only counting it."""
+    return step.is_on_azure or not state.is_ours(step.urn)
 
 
 def _list_hosts(steps: Sequence[events.Step]) -> list[Change]:

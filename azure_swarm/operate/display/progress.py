@@ -38,10 +38,11 @@ _REMOVALS = {
 class Progress:
     """Tracks the running steps, and prints each result."""
 
-    def __init__(self, output: screen.Screen) -> None:
+    def __init__(self, output: screen.Screen, is_destroy: bool) -> None:
+        self._is_destroy = is_destroy
         self._screen = output
         self._running: dict[str, screen.Activity] = {}
-        self._idle = _start("Pulumi", "comparing the stack with the project")
+        self._idle = _start("Pulumi", "checking the stack's resources")
 
     def add_step(self, step: events.Step) -> None:
         """Show the start or the end of a step."""
@@ -54,7 +55,7 @@ class Progress:
             if step.phase is events.Phase.FAILED:
                 row = activity.describe("see the error below")
                 self._screen.add(row._replace(label="Failed"))
-            elif not _is_routine(step):
+            elif not _is_routine(step, self._is_destroy):
                 self._screen.add(activity.describe(_describe_result(step)))
 
     def add_detail(self, message: events.Message) -> None:
@@ -90,7 +91,7 @@ def _start(label: str, name: str, lines: int = 1) -> screen.Activity:
     return screen.Activity(label, name, collections.deque(maxlen=lines), now, now)
 
 
-def _is_routine(step: events.Step) -> bool:
+def _is_routine(step: events.Step, is_destroy: bool) -> bool:
     """True for a step that only supports a host, an image or a service.
 
     The result of the update counts these steps, and does not list them.
@@ -99,7 +100,7 @@ def _is_routine(step: events.Step) -> bool:
         return False
     if step.token in _STAGES:
         return step.operation.startswith("delete")
-    return step.operation in ("create", "delete-replaced")
+    return is_destroy or step.operation in ("create", "delete-replaced")
 
 
 def _describe_result(step: events.Step) -> str:

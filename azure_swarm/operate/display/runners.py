@@ -1,10 +1,8 @@
-"""Runs `pulumi preview` and `pulumi up`, and shows either a summary or Pulumi's own output."""
+"""Runs a preview, an update or a destroy, and shows a summary or Pulumi's own output."""
 
 import contextlib
 import json
-import signal
 import sys
-import textwrap
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -14,13 +12,12 @@ from azure_swarm.operate.display import plans, screen, transcript
 from azure_swarm.operate.stack import events, pulumi_cli
 from azure_swarm.operate.stacks import Stack
 
-_INTERRUPTED_CODES = (-signal.SIGINT, 128 + signal.SIGINT)
-
 
 class Verbose:
     """Lets Pulumi print its own output, and ask for confirmation itself."""
 
     def __init__(self, stack: Stack) -> None:
+        self.last_run = transcript.Transcript(screen.PlainScreen(), {}, {})
         self._stack = stack
 
     def preview(self, options: Sequence[str] = ()) -> int:
@@ -29,7 +26,16 @@ class Verbose:
 
     def update(self, options: Sequence[str]) -> pulumi_cli.Report:
         """Update the stack. Pulumi asks first, unless the options include `--yes`."""
-        return self._stack.run_with_report("up", "--continue-on-error", *options)
+        report = self._stack.run_with_report("up", "--continue-on-error", *options)
+        self.last_run = transcript.Transcript(screen.PlainScreen(), {}, {})
+        self.last_run.is_interrupted = report.is_interrupted
+        for one in report.errors:
+            self.last_run([events.Message(events.Severity.ERROR, one.message, one.urn)])
+        return report
+
+    def destroy(self, options: Sequence[str]) -> int:
+        """Destroy the stack. Pulumi asks first, unless the options include `--yes`."""
+        return self._stack.run("destroy", *options)
 
 
 class Summary:
@@ -37,8 +43,7 @@ class Summary:
 
     def __init__(self, stack: Stack) -> None:
         self.plan: plans.Plan | None = None
-        self.errors: list[str] = []
-        self.is_interrupted = False
+        self.last_run = transcript.Transcript(screen.PlainScreen(), {}, {})
         self._stack = stack
         self._prices = settings_files.read_prices(stack.project.folder)
         self._shown: dict[str, events.Severity] = {}
@@ -48,7 +53,7 @@ class Summary:
         code = self._run("preview", *options).code
         if code:
             # A pull request comment quotes stdout.
-            terminal.say(self.describe_failure("preview"))
+            terminal.say(self.last_run.describe_failure("preview"))
         return code
 
     def update(self, options: Sequence[str]) -> pulumi_cli.Report:
@@ -56,42 +61,46 @@ class Summary:
 
         Raise a `ToolError` if the user declines, or if the state changes in the meantime.
         """
-        if "--yes" not in options and not messages.skips_confirmations():
-            reviewed = self._stack.public.whole_export
-            preview = self._run("preview", *options)
-            if preview.code:
-                return preview
-            name = self._stack.name
-            if not self._stack.cloud.confirm(f"Change stack {name}?"):
-                raise operate.ToolError(f"The update of stack {name} was declined.")
-            self._stack.public.require_unchanged(reviewed)
-            options = [*options, "--yes", "--skip-preview"]
-        return self._run("up", "--continue-on-error", *options)
+        command = ["up", "--continue-on-error", *options]
+        return self._apply(["preview", *options], command, "Change")
 
-    def describe_failure(self, noun: str) -> str:
-        """Return a headline about the `preview` or the `update`, and its errors."""
-        outcome = "was interrupted" if self.is_interrupted else "failed"
-        causes = [textwrap.indent(error, "  ") for error in self.errors]
-        return "\n".join([f"The {noun} {outcome}.", *causes])
+    def destroy(self, options: Sequence[str]) -> int:
+        """Destroy the stack, after a confirmation as in `update`, and return the exit code."""
+        preview = ["destroy", "--preview-only"]
+        if code := self._apply(preview, ["destroy", *options], "Destroy").code:
+            terminal.log(self.last_run.describe_failure("deletion"))
+        return code
 
     def list_messages(self, severity: events.Severity) -> list[str]:
         """List the warnings or the notes of all runs."""
         return [text for text, found in self._shown.items() if found is severity]
 
+    def _apply(
+        self, preview: Sequence[str], command: Sequence[str], verb: str
+    ) -> pulumi_cli.Report:
+        if "--yes" in command or messages.skips_confirmations():
+            return self._run(*command)
+        reviewed = self._stack.public.whole_export
+        if (report := self._run(*preview)).code:
+            return report
+        name = self._stack.name
+        if not self._stack.cloud.confirm(f"{verb} stack {name}?"):
+            raise operate.ToolError(f"The change to stack {name} was declined.")
+        self._stack.public.require_unchanged(reviewed)
+        return self._run(*command, "--yes", "--skip-preview")
+
     def _run(self, *arguments: str) -> pulumi_cli.Report:
+        stack = self._stack
+        is_destroy = arguments[0] == "destroy"
         with contextlib.closing(screen.open_screen()) as output:
-            listener = transcript.Transcript(output, self._prices, self._shown)
-            if arguments[0] == "preview":
-                report = self._stack.pulumi.follow_preview(listener, *arguments[1:])
+            run = transcript.Transcript(output, self._prices, self._shown, is_destroy)
+            if arguments[0] == "preview" or "--preview-only" in arguments:
+                report = pulumi_cli.Report(stack.pulumi.follow(run, *arguments))
             else:
-                report = self._stack.run_with_report(*arguments, listener=listener)
-        self.plan = listener.plan or self.plan
-        self.is_interrupted = (
-            listener.is_interrupted or report.code in _INTERRUPTED_CODES
-        )
-        self.errors = listener.errors
-        if report.code and not self.errors:
-            self.errors = [_describe_code(report.code)]
+                report = stack.run_with_report(*arguments, listener=run)
+        run.finish(report.code)
+        self.last_run = run
+        self.plan = run.plan or self.plan
         return report
 
 
@@ -125,9 +134,6 @@ def print_json(runner: Runner, code: int, details: Mapping[str, Any]) -> None:
         "warnings": runner.list_messages(events.Severity.WARNING),
         "notes": runner.list_messages(events.Severity.NOTE),
     }
-    failure = {"error": "\n".join(runner.errors) or _describe_code(code)}
-    print(json.dumps({**report, **(failure if code else {}), **details}, indent=2))
-
-
-def _describe_code(code: int) -> str:
-    return f"Pulumi exited with code {code}."
+    runner.last_run.finish(code)
+    failure = {"error": "\n".join(runner.last_run.errors)} if code else {}
+    print(json.dumps({**report, **failure, **details}, indent=2))

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Sequence
 
+from azure_swarm import wording
 from azure_swarm.engine_api import Service, automation, comparison, one_off_jobs
 from azure_swarm.operate.stack import events
 
@@ -23,7 +24,7 @@ _NAMES = {
 }
 _FIELD = re.compile(r"(?:spec\.(?:TaskTemplate\.(?:ContainerSpec\.)?)?)?(\w+)")
 _WORD_START = re.compile(r"(?<=[a-z])(?=[A-Z])")
-SECRET_NOTE = re.compile(r"new secret value for (.+)\.$")
+SECRET_NOTE = re.compile(rf"{wording.NEW_SECRET}(.+)\.$")
 """Matches the provider's note on secret variables, whose names are masked in the inputs."""
 
 

@@ -1,15 +1,20 @@
 """Shows the events of one Pulumi run, and keeps its plan and its errors for the result."""
 
+import contextlib
 import re
-from collections.abc import Mapping, Sequence
+import signal
+import textwrap
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from azure_swarm import failures
 from azure_swarm.operate.display import plans, progress, screen, service_changes, tokens
 from azure_swarm.operate.stack import events, state
 
 _LABELS = {events.Severity.NOTE: "Note", events.Severity.WARNING: "Warning"}
 # These follow every failure, and do not name its cause.
-_GENERIC_ERRORS = re.compile(r"(update|preview) failed$|Nothing is deleted until")
+_GENERIC_ERRORS = re.compile(rf"(update|preview) failed$|{re.escape(failures.KEPT)}")
+_INTERRUPTED_CODES = (-signal.SIGINT, 128 + signal.SIGINT)
 # The Docker provider logs each error with this text, and then reports the error again.
 _PROVIDER_LOG = " sdk.helper_schema: "
 _STOPPING = screen.Row(
@@ -29,6 +34,7 @@ class Transcript:
         output: screen.Screen,
         prices: Mapping[str, Any],
         shown: dict[str, events.Severity],
+        is_destroy: bool = False,
     ) -> None:
         self.plan: plans.Plan | None = None
         self.errors: list[str] = []
@@ -36,7 +42,7 @@ class Transcript:
         self._screen = output
         self._prices = prices
         self._shown = shown
-        self._progress = progress.Progress(output)
+        self._progress = progress.Progress(output, is_destroy)
         self._planned: list[events.Step] = []
         self._secret_notes: list[events.Message] = []
         self._has_fatal_error = False
@@ -56,6 +62,18 @@ class Transcript:
                     self.is_interrupted = True
                     self._screen.add(_STOPPING)
         self._progress.refresh()
+
+    def finish(self, code: int) -> None:
+        """Record Pulumi's exit code, which may be the only sign of a failure."""
+        self.is_interrupted |= code in _INTERRUPTED_CODES
+        if code and not self.errors:
+            self.errors.append(f"Pulumi exited with code {code}.")
+
+    def describe_failure(self, noun: str) -> str:
+        """Return a headline about an operation such as the `update`, and its errors."""
+        outcome = "was interrupted" if self.is_interrupted else "failed"
+        causes = [textwrap.indent(error, "  ") for error in self.errors]
+        return "\n".join([f"The {noun} {outcome}.", *causes])
 
     def _show_plan(self) -> None:
         # The plan of a failed preview is incomplete.
@@ -97,6 +115,13 @@ class Transcript:
         if text not in self._shown:
             self._shown[text] = severity
             self._screen.add(screen.Row(_LABELS[severity], text))
+
+
+@contextlib.contextmanager
+def show_progress() -> Iterator[Transcript]:
+    """Yield a listener that shows the steps of an operation that has no preview."""
+    with contextlib.closing(screen.open_screen()) as output:
+        yield Transcript(output, {}, {})
 
 
 def _name_resource(message: events.Message) -> str:

@@ -106,3 +106,12 @@ def get_exit_code(seen: Observation) -> int:
     if seen.swarm_error or (seen.sites and site_checks.list_missing(seen.sites)):
         return 1
     return 0 if all(answer.succeeded for answer in seen.answers.values()) else 1
+
+
+def show_outputs(stack: Stack) -> None:
+    """Print the nodes and images, which `wait_and_show` still includes."""
+
+
+def show_verdict(stack: Stack) -> None:
+    """Point to the verdict, which only `status` computes so far."""
+    print(f"'{stack.hints.make('status')}' shows the stack's health.")

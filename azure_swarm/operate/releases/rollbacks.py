@@ -6,15 +6,14 @@ rollback finishes it.
 """
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.engine_api import ApiObject, Service, names, one_off_jobs, routing
-from azure_swarm.operate import terminal
 from azure_swarm.operate.hosts import data_guard
 from azure_swarm.operate.releases import rollback_plans
-from azure_swarm.operate.stack import release_state, state
+from azure_swarm.operate.stack import events, release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm import options
@@ -104,7 +103,7 @@ class Rollback:
                 edit.set_exported_image(name, changed.services[name].image)
         stack.replace_state(stack.whole_export, edit.result)
 
-    def update_services(self) -> dict[str, str]:
+    def update_services(self, listener: events.Listener) -> dict[str, str]:
         """Update each service as `up` does, and return the errors by service.
 
         One failure does not stop the others, since they still run the bad release.
@@ -125,28 +124,41 @@ class Rollback:
                     self._open(hosts), snapshots.Precaution(azure)
                 )
                 for name, step in self._steps.items():
+                    urn = entries[name]["urn"]
+                    listener([events.Step("update", urn, is_planned=False)])
+                    result = events.Phase.FAILED
                     try:
-                        await self._update(provider, entries[name], step)
+                        await self._update(provider, entries[name], step, listener)
+                        result = events.Phase.SUCCEEDED
                     except (kit.InitializationFailed, kit.ResourceError) as error:
                         errors[name] = str(error)
                         if isinstance(error.__cause__, asyncio.CancelledError):
                             raise operate.ToolError(
                                 f"{error} To finish the rollback, run it again."
                             ) from error
+                    listener([events.Step("update", urn, result, is_planned=False)])
 
         self._stack.connect(update)
         return errors
 
-    def list_rerouted(self) -> list[str]:
-        """List the URN of the service with the routes, if the rollback changes a port in them."""
-        if not any(
-            versions.BACKEND_PORT in step.parts for step in self._steps.values()
-        ):
-            return []
-        entries = state.list_current(self._stack.export, release_state.SERVICE)
-        return [
-            one["urn"] for one in entries if one["inputs"]["name"] == routing.SERVICE
+    def refresh(self, failed: Collection[str], listener: events.Listener) -> int:
+        """Read the updated services into the state, and return Pulumi's exit code.
+
+        This also clears the markers that flag them as unfinished.
+        """
+        changed = self._steps.keys() - failed
+        if any(versions.BACKEND_PORT in step.parts for step in self._steps.values()):
+            changed.add(routing.SERVICE)
+        targets = [
+            f"--target={entry['urn']}"
+            for entry in state.list_current(self._stack.export, release_state.SERVICE)
+            if entry["inputs"]["name"] in changed
         ]
+        if not targets:
+            return 0
+        self._stack.forget_state()
+        options = ["--yes", "--skip-preview", *targets]
+        return self._stack.pulumi.follow(listener, "refresh", *options)
 
     def _open(self, hosts: Hosts) -> SwarmClientSource:
         swarm = self._stack.swarm
@@ -200,9 +212,10 @@ class Rollback:
         provider: service_type.Service,
         entry: release_state.Entry,
         step: rollback_plans.Step,
+        listener: events.Listener,
     ) -> None:
         """Restore a live service's image and the step's parts, and keep the rest."""
-        context = _make_context(entry)
+        context = _make_context(entry, listener)
         try:
             found = await provider.read(
                 context, entry["id"], state.reveal(entry["inputs"])
@@ -225,18 +238,18 @@ class Rollback:
         await provider.update(context, entry["id"], live, wanted)
 
 
-def _make_context(service: release_state.Entry) -> kit.Context:
-    name = service["inputs"]["name"]
-
-    def report(text: str) -> None:
-        terminal.show(f"{name}: {text}")
+def _make_context(
+    service: release_state.Entry, listener: events.Listener = lambda _events: None
+) -> kit.Context:
+    def report(severity: events.Severity) -> Callable[[str], None]:
+        return lambda text: listener([events.Message(severity, text, service["urn"])])
 
     return kit.Context(
-        name,
+        service["inputs"]["name"],
         service["urn"],
         timeout=0,
-        progress=report,
-        warn=report,
-        info=report,
+        progress=report(events.Severity.PROGRESS),
+        warn=report(events.Severity.WARNING),
+        info=report(events.Severity.NOTE),
         secrets=state.list_secret_texts(service),
     )

@@ -80,6 +80,7 @@ class Report:
     steps: Sequence[Step] = ()
     started: int = 0
     ended: int = 0
+    is_interrupted: bool = False
 
 
 class Cli:
@@ -151,10 +152,10 @@ class Cli:
                 _drop_debug_lines(path)
             return read_report(path, code)
 
-    def follow_preview(self, listener: events.Listener, *options: str) -> Report:
-        """Run `pulumi preview`, and pass its events to a listener."""
+    def follow(self, listener: events.Listener, *arguments: str) -> int:
+        """Run a command, pass its events to a listener, and return its exit code."""
         with tempfile.TemporaryFile("a+b") as output:
-            return Report(self._follow(("preview", *options), output, listener))
+            return self._follow(arguments, output, listener)
 
     def _follow(
         self,
@@ -164,6 +165,8 @@ class Cli:
     ) -> int:
         command = self._command((*arguments, "--json"))
         environment = passphrase.make_environment(self.stack) | _STREAMING
+        if "--preview-only" in arguments:
+            environment |= _WITHOUT_APPROVAL
         descriptor = output.fileno()
         with events.follow(descriptor, listener):
             return run_attached(command, environment, descriptor, descriptor)
@@ -363,7 +366,9 @@ def read_report(path: pathlib.Path, code: int = 0) -> Report:
     started = events.find_time(lines)
     ended = events.find_time(reversed(lines))
     steps = tuple(running.values())
-    return Report(code, _list_errors(received), changes, steps, started, ended)
+    errors = _list_errors(received)
+    is_interrupted = events.Milestone.INTERRUPTED in received
+    return Report(code, errors, changes, steps, started, ended, is_interrupted)
 
 
 def _list_errors(received: Sequence[events.Event]) -> list[Error]:

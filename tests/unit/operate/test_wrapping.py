@@ -10,6 +10,7 @@ from azure_swarm.operate import terminal
     [
         ["Run", "'make up STACK=prod'", "to fix the stack's", "hosts."],
         ["Run", "'make run COMMAND='a b' STACK=prod'", "or", "'make up STACK=prod'."],
+        ["Run", "\"pulumi config set --path 'a[0]' b\"", "first."],
         ["To use it, run:", "cd deploy && pulumi config set a b"],
         ["  > azure-swarm logs --service web"],
         ["  curl --cacert ca.pem https://acme.com"],

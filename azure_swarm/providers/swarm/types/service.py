@@ -6,7 +6,7 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm import values
+from azure_swarm import values, wording
 from azure_swarm.engine_api import (
     ApiObject,
     automation,
@@ -907,7 +907,7 @@ def _name_secret_changes(context: kit.Context, state: Plain, inputs: Plain) -> N
     spec = inputs["spec"]
     if changed := changes.list_secret_variables(spec, state["spec"], context.secrets):
         context.info(
-            f"Service '{inputs['name']}' gets a new secret value for {', '.join(changed)}."
+            f"Service '{inputs['name']}' {wording.NEW_SECRET}{', '.join(changed)}."
         )
 
 

@@ -12,9 +12,15 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 COPY_LUN = 1
 """The LUN at which a backup disk is attached to a host, to restore volumes from it."""
+# The script receives this text, and starts the error of a `MissingVolume` with it.
+_NO_VOLUME = "The backup has no volume"
 _SECONDS = 300
 # A copy may take hours.
 _COPY_SECONDS = 12 * 3_600
+
+
+class MissingVolume(kit.ResourceError):
+    """A backup does not contain the requested volume."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -142,10 +148,16 @@ class HostDisk:
     async def fetch(self, volume: str, old_name: str = "") -> None:
         """Copy a volume from the attached backup disk to a staging folder on the data disk.
 
-        `old_name` is the volume's name in the backup, if it was renamed later.
+        `old_name` is the volume's name in the backup, if it was renamed later. Raise
+        `MissingVolume` if the backup does not contain it.
         """
         arguments = [old_name or volume, self._restore, self._prefix + volume]
-        await self._run("fetch", arguments, _COPY_SECONDS)
+        try:
+            await self._run("fetch", arguments, _COPY_SECONDS)
+        except kit.ResourceError as error:
+            if _NO_VOLUME in str(error):
+                raise MissingVolume(str(error)) from error
+            raise
 
     async def fetch_kept(self, volume: str, folder: str) -> None:
         """Copy the files that an earlier `swap` kept in a folder to the staging folder."""
@@ -185,7 +197,8 @@ class HostDisk:
 
 def _make_command(verb: str, arguments: Iterable[str]) -> str:
     file = importlib.resources.files(__package__).joinpath("host_disk.sh")
-    script = f"folder={disk.FOLDER} lun_of_copy={COPY_LUN}\n{file.read_text()}"
+    constants = f'folder={disk.FOLDER} lun_of_copy={COPY_LUN} no_volume="{_NO_VOLUME}"'
+    script = f"{constants}\n{file.read_text()}"
     words = ["sudo", "sh", "-euc", script, "volumes", verb, *arguments]
     return shlex.join(words)
 

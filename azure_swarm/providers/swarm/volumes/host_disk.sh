@@ -1,4 +1,4 @@
-# The disk for volumes on a host. host_disk.py sets $folder and $lun_of_copy.
+# The disk for volumes on a host. host_disk.py sets $folder, $lun_of_copy and $no_volume.
 # $1 is the verb, and $v is one volume at a time.
 unit=azure-swarm-volumes.service
 backup=/run/azure-swarm-backup
@@ -123,7 +123,7 @@ mount_backup() { # VOLUME RESTORE
     if [ ! -d "$backup/$1" ]; then
         known=$(find "$backup" -mindepth 1 -maxdepth 1 -printf '%f\n' |
             grep -vE '^\.|^lost\+found$|\.[0-9]{14}$' | sort | xargs)
-        fail "The backup has no volume '$1'. It has these volumes: ${known:-none}."
+        fail "$no_volume '$1'. It has these volumes: ${known:-none}."
     fi
 }
 

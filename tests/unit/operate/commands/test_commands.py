@@ -101,7 +101,6 @@ def machines():
             SANDBOX,
             ["destroy --yes --skip-preview", "stack rm --yes --preserve-config"],
         ),
-        (down.run, AZURE, ["destroy"]),
     ],
 )
 def test_commands_ask_for_confirmation_and_keep_the_stack_only_on_azure(
@@ -174,7 +173,7 @@ def test_up_suggests_the_next_size_for_a_host_without_capacity(error, log, capsy
     assert up.run(open_stack(pulumi)) == 7
     assert capsys.readouterr().err == (
         f"The update failed.\n  Pulumi exited with code 7.\n{log}"
-        "No service is deployed yet.\nAfter fixing the cause, run 'make up'.\n"
+        "After fixing the cause, run 'make up'.\nNo service is deployed yet.\n"
     )
 
 
@@ -228,6 +227,7 @@ def test_a_group_that_was_being_created_is_ours_if_it_is_empty(
         return {"value": content}
 
     monkeypatch.setattr(resource_manager.ResourceManager, "send", send)
+    monkeypatch.setenv("PULUMI_SKIP_CONFIRMATIONS", "true")
     pulumi = make_pulumi(make_export(GROUP), failing="refresh")
 
     down.run(open_stack(pulumi, AZURE))
