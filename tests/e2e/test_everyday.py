@@ -118,7 +118,7 @@ def test_the_page_shows_the_tasks_of_each_host_and_follows_an_up(user):
         up = user.follow(f"make --no-print-directory -C {plain_user.CHECKOUT} up")
         next(up)
         tab.wait_for("An up is running", 60)
-        assert list(up)[-1].startswith("Took ")
+        assert list(up)[-1].startswith("Healthy. ")
         tab.wait_for("All is well", 60)
 
     assert [host.count("shop_edge") for host in hosts] == [1, 1, 1]

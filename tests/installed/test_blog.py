@@ -123,9 +123,8 @@ def test_a_release_that_fails_its_health_check_does_not_stay(ada, staging):
     assert staging.read_spec("blog_wordpress") == spec
     assert staging.read() == "Release 2"
     assert list_restarted(staging, before) == ["blog_wordpress"]
-    cause, _, serving = failed.stderr.partition("Serving now:")
-    assert "health check failed" in cause
-    assert "blog_wordpress: release 2, 1 running task" in serving
+    assert "health check failed" in failed.stderr
+    assert "the last update failed to deploy blog_wordpress." in failed.stdout
 
 
 def test_a_rollback_reverts_neither_the_database_nor_the_other_application(

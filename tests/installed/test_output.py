@@ -59,16 +59,16 @@ def test_a_first_deployment_a_release_a_failure_and_ctrl_c(user, up):
     code, failure = run(user, up)
     assert code != 0
     assert "No database" in failure.partition("The update failed.")[2]
-    assert failure.endswith(
-        "Serving now:\n  hello_web: release 2, 2 running tasks\n"
+    assert (
         "After fixing the cause, run 'azure-swarm up'.\n"
-    )
+        "Serving, but the last update failed to deploy hello_web. Release 2,"
+    ) in failure
 
     write_application(user, "Interrupted")
     code, interruption = run(user, up, interrupt_at=["Rollout "])
     assert code != 0
     assert "The update was interrupted." in interruption
-    assert interruption.endswith("To continue, run 'azure-swarm up'.\n")
+    assert "To continue, run 'azure-swarm up'.\n" in interruption
     code, continuation = run(user, up)
     assert code == 0
     assert "Release 3, commit " in continuation

@@ -82,17 +82,17 @@ def test_a_first_deployment_a_release_a_failure_and_an_interruption(lab, up):
     code, failure = up(ada)
     assert code != 0
     assert "The update failed.\n  Service 'notes_web' failed" in failure
-    assert failure.endswith(
-        "Serving now:\n  notes_web: release 2, 1 running task\n"
+    assert (
         "After fixing the cause, run 'azure-swarm up --cloud azure'.\n"
-    )
+        "Serving, but the last update failed to deploy notes_web. Release 2,"
+    ) in failure
 
     ada.code("v3")
     interrupt_at_next_task(lab)
     code, interruption = up(ada)
     assert code != 0
     assert "The update was interrupted.\n" in interruption
-    assert interruption.endswith("To continue, run 'azure-swarm up --cloud azure'.\n")
+    assert "To continue, run 'azure-swarm up --cloud azure'.\n" in interruption
     assert (up(ada)[0], lab.running()) == (0, {"web": "v3"})
 
 

@@ -200,33 +200,21 @@ def test_a_checkout_without_the_running_commit_gets_a_warning(ada):
     assert "does not contain commit" not in bob.must("preview").text
 
 
-def test_a_failed_up_ends_with_its_cause_and_the_serving_release(ada):
+@pytest.mark.parametrize("output", ["--summary", "--verbose"])
+def test_a_failed_up_ends_with_its_cause_the_next_step_and_the_verdict(ada, output):
     ada.code("broken")
 
-    result = ada.run("up --yes")
+    result = ada.run(f"up --yes {output}")
 
-    cause, *details = result.text.partition("The update failed.\n")[2].splitlines()
+    ending = result.text.partition("The update failed.\n")[2]
+    cause, *_, outcome, advice, verdict = filter(None, ending.splitlines())
     assert result.code
-    assert cause.startswith("  Service 'notes_web' failed")
-    assert "was restored to its previous version" in details[-4]
-    assert details[-3:] == [
-        "Serving now:",
-        "  notes_web: release 1, 1 running task",
-        "After fixing the cause, run 'azure-swarm up --cloud azure'.",
-    ]
-
-
-def test_a_failed_verbose_up_repeats_its_cause_after_the_output_of_pulumi(ada):
-    ada.code("broken")
-
-    result = ada.run("up --yes --verbose")
-
-    title, cause, outcome, *serving = result.text.strip().splitlines()[-5:]
-    assert result.code
-    assert title == "The update failed."
     assert cause.startswith("  Service 'notes_web' failed")
     assert "was restored to its previous version" in outcome
-    assert serving == ["Serving now:", "  notes_web: release 1, 1 running task"]
+    assert advice == "After fixing the cause, run 'azure-swarm up --cloud azure'."
+    assert verdict.startswith(
+        "Serving, but the last update failed to deploy notes_web. Release 1"
+    )
 
 
 def test_an_older_project_is_told_how_to_get_the_new_defaults(ada):

@@ -44,7 +44,7 @@ def test_restore_names_only_the_jobs_that_ran_after_the_backup(fast_lab, monkeyp
     story.up(migrate=job("app:2"))
     runs = fast_lab.tasks("notes_migrate", state="complete")
     restored = story.ada.must("restore db --from latest", answer="yes")
-    follow(story, restored.last, "restart")
+    follow(story, restored.text.partition("Restored ")[2], "restart")
 
     assert backup["name"] in restored.asked[0]
     assert re.findall(r"Job (\w+)", restored.asked[0]) == ["notes_migrate"]

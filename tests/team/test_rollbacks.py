@@ -62,7 +62,7 @@ def test_a_rollback_restores_all_but_secrets_and_plain_pulumi_keeps_it(request, 
     assert web.container["Args"] == ["serve", "good-mode"]
     assert sorted(web.environment) == ["MODE=good-mode", "PASSWORD=second-password"]
     assert notes.read_mounted(lab) == ["good-mode"]
-    assert result.last.endswith("are not rolled back: variable PASSWORD.")
+    assert result.text.count("are not rolled back: variable PASSWORD.") == 1
     assert "-password" not in result.text
     assert "second-password" not in bob.pulumi("stack export -s dev").text
 
@@ -115,7 +115,7 @@ def test_a_config_with_a_password_is_left_alone(fast_lab):
     result = ada.must("rollback --yes")
 
     assert notes.read_mounted(fast_lab) == ["password=of-v2"]
-    assert "not rolled back: config" in result.last
+    assert result.text.count("not rolled back: config") == 1
 
 
 def test_a_repeated_rollback_goes_no_further_and_never_forward(ada):
@@ -312,7 +312,7 @@ def test_after_a_partly_failed_up_the_last_good_release_returns(pair, defaults):
     pair.release("v2")
     pair.code("v3", "api")
     pair.code("broken")
-    ending = pair.run("up --yes").text.partition("Serving now:")[2]
+    ending = pair.run("up --yes").text.partition("The update failed.")[2]
     assert "last good release, run 'azure-swarm rollback --cloud azure'" in ending
 
     pair.must("rollback --yes")

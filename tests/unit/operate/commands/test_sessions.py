@@ -9,6 +9,7 @@ import signal
 import stat
 import subprocess
 import sys
+from unittest import mock
 
 import pytest
 
@@ -360,7 +361,8 @@ def test_the_sandbox_leaves_the_names_to_azure_if_both_have_a_stack_that_is_call
     down.run(open_stack(make_stack()))
     assert known.read_text() == before
 
-    down.run(open_stack(make_stack_on_azure(), AZURE))
+    with mock.patch("builtins.input", return_value="yes"):
+        down.run(open_stack(make_stack_on_azure(), AZURE))
     assert not known.exists()
 
 
