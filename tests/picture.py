@@ -44,7 +44,7 @@ def main() -> None:
             url = next(iter(page.stdout or ())).strip()
             for name, dark in {"page": False, "page-dark": True}.items():
                 tab.open(url, _WIDTH, _HEIGHT, dark)
-                tab.wait_for("All is well", _SECONDS)
+                tab.wait_for("Healthy", _SECONDS)
                 tab.save_picture(CHECKOUT / f"docs/{name}.png")
         finally:
             # As Ctrl-C does.

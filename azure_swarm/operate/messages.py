@@ -1,10 +1,28 @@
 """Helpers for user-facing output: tables, plurals, problem reports and confirmations."""
 
 import dataclasses
+import enum
 import os
+import shutil
 from collections.abc import Sequence
 
 from azure_swarm import hints, operate
+from azure_swarm.operate import terminal
+
+_NARROWEST_COLUMN = 16
+
+
+class Impact(enum.IntEnum):
+    """How a finding affects the verdict on a stack, from the mildest to the worst."""
+
+    NONE = enum.auto()
+    """A risk, a manual change, or a cause whose effects are separate findings."""
+    UPDATE = enum.auto()
+    """An update has not succeeded."""
+    DEGRADED = enum.auto()
+    """A host, service or route does not work as deployed."""
+    DOWN = enum.auto()
+    """Requests fail."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -22,6 +40,7 @@ class Finding:
     about: Sequence[str] = dataclasses.field(default=(), compare=False)
     explains: Sequence[str] = dataclasses.field(default=(), compare=False)
     symptoms: tuple["Finding", ...] = dataclasses.field(default=(), compare=False)
+    impact: Impact = dataclasses.field(default=Impact.NONE, compare=False)
 
     def to_json(self) -> dict[str, object]:
         """Return the finding as JSON data. Symptoms do not include their own advice."""
@@ -63,6 +82,14 @@ def count(number: int, noun: str) -> str:
     return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
 
 
+def join_names(names: Sequence[str], most: int = 5) -> str:
+    """Join the first few names with commas, and summarize the rest as "N more"."""
+    shown = list(names[:most])
+    if len(names) > most:
+        shown.append(f"{len(names) - most} more")
+    return ", ".join(shown) or "-"
+
+
 def make_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
     """Return aligned columns, or an empty string without rows."""
     if not rows:
@@ -75,5 +102,17 @@ def make_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
     lines = []
     for row in table:
         cells = [cell.ljust(width) for cell, width in zip(row, widths, strict=True)]
-        lines.append("  ".join(cells).rstrip())
+        lines.append(make_row("  ".join([*cells[:-1], ""]), row[-1]).rstrip())
     return "\n".join(lines)
+
+
+def make_row(start: str, text: str) -> str:
+    """Return a table's row. On a terminal, its last column wraps, on lines of its own if needed."""
+    indent = len(start)
+    columns = shutil.get_terminal_size().columns
+    if terminal.is_interactive() and indent + len(text) > columns:
+        if columns - indent < _NARROWEST_COLUMN:
+            indent = 4
+            start = f"{start.rstrip()}\n{' ' * indent}"
+        text = terminal.wrap(text, columns - indent)
+    return start + text.replace("\n", "\n" + " " * indent)

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm.providers.swarm.transport.hosts import EngineError
-from tests.doubles import memory_engine, memory_swarm, memory_tasks
+from tests.doubles import memory_engine, memory_swarm, memory_tasks, virtual_time
 
 _KINDS = ("networks", "configs", "secrets", "services")
 
@@ -198,7 +198,10 @@ class Objects:
             "ReplicatedJob" in service["Spec"]["Mode"]
             or "GlobalJob" in service["Spec"]["Mode"]
         ):
-            service["JobStatus"] = {"JobIteration": {"Index": self.swarm.version}}
+            service["JobStatus"] = {
+                "JobIteration": {"Index": self.swarm.version},
+                "LastExecution": virtual_time.format_time(),
+            }
 
     def _refuse_taken_ports(self, spec: dict[str, Any], service_id: str) -> None:
         for service in self.stored["services"].values():

@@ -111,7 +111,7 @@ def test_the_page_shows_the_tasks_of_each_host_and_follows_an_up(user):
     page = user.follow(f"make --no-print-directory -C {plain_user.CHECKOUT} page")
     with contextlib.closing(page), browser.start() as tab:
         tab.open(next(page).strip())
-        tab.wait_for("All is well", 60)
+        tab.wait_for("Healthy", 60)
         hosts = tab.evaluate(
             "[...document.querySelectorAll('.hosts > li')].map(host => host.innerText)"
         )
@@ -119,7 +119,7 @@ def test_the_page_shows_the_tasks_of_each_host_and_follows_an_up(user):
         next(up)
         tab.wait_for("An up is running", 60)
         assert list(up)[-1].startswith("Healthy. ")
-        tab.wait_for("All is well", 60)
+        tab.wait_for("Healthy", 60)
 
     assert [host.count("shop_edge") for host in hosts] == [1, 1, 1]
     assert ["ready on port 80" in host for host in hosts] == [False, True, True]

@@ -127,7 +127,7 @@ def test_a_site_is_shown_with_the_days_of_its_certificate(tab, served):
     served.view = make_view(sites=survey)
 
     tab.open(served.server.url)
-    tab.wait_for("All is well")
+    tab.wait_for("Healthy")
 
     assert tab.evaluate("document.querySelector('.addresses li').innerText") == (
         "https://shop.example.org shop_web 200 in 3 ms; certificate: 60 days left"
@@ -136,12 +136,12 @@ def test_a_site_is_shown_with_the_days_of_its_certificate(tab, served):
 
 def test_a_healthy_stack_is_well_and_its_tasks_are_with_their_hosts(tab, served):
     tab.open(served.server.url)
-    tab.wait_for("All is well")
+    tab.wait_for("Healthy")
 
-    assert "All is well" in tab.evaluate(
+    assert "Healthy" in tab.evaluate(
         "document.querySelector('[role=status]').textContent"
     )
-    assert tab.evaluate("document.title") == "All is well · dev"
+    assert tab.evaluate("document.title") == "Healthy · dev"
     assert "leader" in tab.evaluate(
         "document.getElementById('host-manager-0').innerText"
     )
@@ -170,7 +170,7 @@ def test_a_job_has_its_last_and_next_run_and_follows_a_failure(tab, served):
 
     show("complete")
     tab.open(served.server.url)
-    tab.wait_for("All is well")
+    tab.wait_for("Healthy")
     before = read_row(tab, "job-shop_cleanup")
     show("failed")
     tab.wait_for("The last run of job shop_cleanup has failed")
@@ -206,7 +206,7 @@ def test_findings_come_with_the_command_that_helps_and_are_never_read_as_html(
 
 def test_a_moving_task_and_the_progress_of_an_up_appear_without_a_reload(tab, served):
     tab.open(served.server.url)
-    tab.wait_for("All is well")
+    tab.wait_for("Healthy")
     tab.evaluate("document.querySelector('.addresses a').focus()")
 
     served.view = make_view(
@@ -245,7 +245,7 @@ def test_a_stack_that_is_not_deployed_says_why(tab, served):
 
 def test_the_page_says_when_it_is_no_longer_live(tab, served):
     tab.open(served.server.url)
-    tab.wait_for("All is well")
+    tab.wait_for("Healthy")
 
     served.view = None
 

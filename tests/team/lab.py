@@ -2,7 +2,7 @@
 
 Pulumi's real engine runs the project that `init` writes. `--cloud azure` leads to the
 sandbox's emulator, which only records. Hosts, swarms and registries are in memory, and
-all providers run in this process. Commands do not wait for public endpoints.
+all providers run in this process. Published ports always respond, and sites are not probed.
 """
 
 import contextlib
@@ -19,7 +19,7 @@ from azure_swarm.engine_api import NodeFacts, Service
 from azure_swarm.operate import clouds, stacks
 from azure_swarm.operate.azure import admission, operator_role
 from azure_swarm.operate.branches import lifecycle
-from azure_swarm.operate.health import deployed, inspection, site_probes
+from azure_swarm.operate.health import deployed, endpoints, inspection, site_probes
 from azure_swarm.providers.kit import engine_log
 from azure_swarm.providers.swarm.transport import (
     hosts,
@@ -232,6 +232,9 @@ class Lab(contextlib.ExitStack):
         async def find_nothing(*_arguments):
             return []
 
+        async def succeed(urls, _seconds=0):
+            return dict.fromkeys(urls, endpoints.Answer("200 in 1 ms", True))
+
         self._patch(setup, "provide", lambda *_arguments: 0)
         self._patch(setup, "make_environment", lambda given, _folder: dict(given))
         self._patch(inspection, "find_connection_error", find_nothing)
@@ -239,7 +242,8 @@ class Lab(contextlib.ExitStack):
         self._patch(operator_role, "find_advice", lambda _stack: "")
         self._patch(admission, "_wait_for_effect", find_nothing)
         self._patch(site_probes, "take_survey", mock.AsyncMock(return_value=None))
-        self._patch(deployed, "wait_and_show", lambda *_arguments: 0)
+        self._patch(deployed, "_wait_for_sites", mock.AsyncMock(return_value=None))
+        self._patch(endpoints, "probe_all", succeed)
         self._patch(lifecycle.Update, "_wait_for_routes", find_nothing)
         self._patch(lifecycle.Update, "wait_and_describe", lambda _update: True)
 

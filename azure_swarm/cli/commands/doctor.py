@@ -12,6 +12,7 @@ from azure_swarm.operate.health import (
     inspection,
     last_backup,
     local_machine,
+    verdicts,
     volume_checks,
 )
 from azure_swarm.operate.stacks import Stack
@@ -26,25 +27,21 @@ def run(stack: Stack, as_json: bool = False) -> int:
         print(format_results(stack, results))
         return 0 if preflight.is_ready(results) else 1
 
-    # In the sandbox, check the local machine first: it may be why nothing is deployed yet.
     conditions: list[local_machine.Condition] = []
     if not stack.cloud.is_real:
         conditions = local_machine.examine(local_machine.read(stack))
-    if conditions and not as_json:
-        terminal.show(f"{local_machine.make_text(conditions)}\n")
+    machine = {"machine": [dataclasses.asdict(condition) for condition in conditions]}
+    faults = [condition for condition in conditions if condition.command]
 
     try:
         observation = inspection.observe(stack)
     except (operate.ToolError, kit.ResourceError) as error:
-        if not as_json:
-            raise
-        report = {
-            "machine": [dataclasses.asdict(condition) for condition in conditions],
-            "error": str(error),
-        }
-        print(json.dumps(report, indent=2))
-        terminal.log(f"azure-swarm: {error}")
-        return 1
+        # The local machine may be why nothing is deployed yet.
+        if as_json:
+            print(json.dumps({**machine, "error": str(error)}, indent=2))
+        elif conditions:
+            terminal.show(f"{local_machine.make_text(conditions)}\n")
+        return terminal.report(error, as_json=False)
     backup = last_backup.find(observation.desired, stack.cloud)
     observation = dataclasses.replace(observation, last_backup=backup)
     last_backup.warn_of_newer_volumes(stack, backup)
@@ -68,11 +65,18 @@ def run(stack: Stack, as_json: bool = False) -> int:
             "removes it."
         )
         findings.append(messages.Finding(what, why, stack.hints.make("doctor")))
+
+    verdict = verdicts.make(observation)
     if as_json:
-        print(doctor.make_json(observation, findings, conditions))
+        report = doctor.make_report(observation, findings)
+        print(json.dumps(verdict.make_report() | machine | report, indent=2))
     else:
-        print(doctor.make_text(observation, findings))
+        # A listed finding has its own advice.
+        is_listed = verdict.cause in findings
+        terminal.say(verdict.make_line() if is_listed else verdict.make_text())
+        terminal.say(f"\n{doctor.make_text(observation, findings)}")
+        if faults:
+            terminal.show(f"\n{local_machine.make_text(faults)}")
     if volume_checks.list_skipped(observation) and stack.defaults.requires_backup_check:
         return 1
-    machine_needs_fix = any(condition.command for condition in conditions)
-    return 1 if findings or machine_needs_fix else 0
+    return 1 if findings or faults else 0

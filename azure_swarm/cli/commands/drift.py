@@ -5,19 +5,22 @@ import json
 
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.deployment import drift
+from azure_swarm.operate.health import deployed
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
 
 def run(stack: Stack, as_json: bool = False) -> int:
     """Print the stack's drift, and return 1 if there is any or the check was incomplete."""
+    if not as_json:
+        deployed.show_verdict(stack)
     report = drift.check(stack)
     summary = _summarize(stack, report)
     if as_json:
         result = {**dataclasses.asdict(report), "summary": " ".join(summary)}
         terminal.show(json.dumps(result, indent=2))
     else:
-        terminal.show("\n".join([*_list_findings(report), *summary]))
+        terminal.say("\n".join([*_list_findings(report), *summary]))
     return 1 if report.drift or report.problems else 0
 
 

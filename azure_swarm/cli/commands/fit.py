@@ -6,7 +6,7 @@ from azure_swarm import operate
 from azure_swarm.arm import catalogue
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.fit import measurement, needs, report, workers
-from azure_swarm.operate.health import inspection
+from azure_swarm.operate.health import inspection, verdicts
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 
@@ -16,7 +16,9 @@ def run(stack: Stack, as_json: bool = False) -> int:
 
     This changes nothing. Return 1 if no worker configuration is sufficient.
     """
-    swarm, trouble = inspection.inspect_swarm(stack)
+    observation = inspection.observe_hosts(stack)
+    swarm = observation.swarm
+    trouble = verdicts.describe_trouble(observation)
     if swarm is None:
         raise operate.ToolError(f"{trouble}.")
 

@@ -2,13 +2,13 @@
 
 from collections.abc import Collection, Sequence
 
-from azure_swarm import operate, wording
+from azure_swarm import operate
 from azure_swarm.boot import host_names
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.deployment import failover, runs
-from azure_swarm.operate.health import deployed
-from azure_swarm.operate.hosts import outage, recovery
+from azure_swarm.operate.health import deployed, inspection, outages, verdicts
+from azure_swarm.operate.hosts import outage, power, recovery
 from azure_swarm.operate.stack import state, storage_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
@@ -51,11 +51,9 @@ def run(stack: Stack, host: str = "", to: str = "", force_detach: bool = False) 
         await managers.await_services(hosts, swarm.services, _RETURN_SECONDS)
 
     stack.connect(check)
-    code = deployed.wait_and_show(stack, _RETURN_SECONDS)
     if not survey.down and not revived and not has_moved:
-        print("\nNo host was down, so nothing was restarted or moved.")
-    for line in _advise(stack, survey):
-        print(line)
+        print("No host was down, so nothing was restarted or moved.")
+    code = deployed.wait_and_show(stack, _RETURN_SECONDS)
     # A failover has replaced the work of the host that the disk has left.
     is_replaced = has_moved and all(
         storage_state.was_left(stack.swarm, name) for name in survey.down
@@ -94,7 +92,7 @@ def _revive_hosts(
 
     tried: list[str] = []
     while True:
-        survey = outage.take_survey(stack)
+        survey = _take_survey(stack)
         names = [
             name
             for name in survey.list_revivable(named)
@@ -119,6 +117,12 @@ def _revive_hosts(
         tried += names
 
 
+def _take_survey(stack: Stack) -> outage.Survey:
+    """Find the hosts that are down. Unlike `status`, fail if Azure cannot be asked."""
+    stopped = power.list_stopped(stack, state.list_machines(stack.export))
+    return outages.make_survey(inspection.observe_hosts(stack, power.Stopped(stopped)))
+
+
 def _describe_restart(host: str, condition: outage.Condition) -> str:
     verb = "Start" if condition is outage.Condition.STOPPED else "Restart"
     return f"{verb} {host}, which {condition}."
@@ -135,8 +139,8 @@ def _require_majority(stack: Stack, survey: outage.Survey) -> None:
     if not _has_majority(stack, survey):
         backups.refuse_deleted_disk(stack)
         problem = "cannot be reached" if survey.is_cut_off else "has no quorum"
-        lines = [f"The swarm {problem}.", *_advise(stack, survey)]
-        raise operate.ToolError("\n".join(lines))
+        verdict = verdicts.make(inspection.observe_health(stack))
+        raise operate.ToolError(f"The swarm {problem}.\n{verdict.make_text()}")
 
 
 def _wait_for_swarm(stack: Stack, revived: Collection[str]) -> None:
@@ -182,35 +186,3 @@ def _move_disk(
         ) from error
     terminal.show(f"The data disk is on {plan.target}. Later updates keep it there.")
     return True
-
-
-def _advise(stack: Stack, survey: outage.Survey) -> list[str]:
-    """Return a line for each host that is still down, with the next command."""
-    hints = stack.hints
-    jump = state.find_jump_name(stack.export)
-    refresh = hints.make("refresh")
-    up = hints.make("up", KEEP_IMAGES=True)
-    conditions = {survey.down.get(name) for name in stack.swarm.managers}
-    if conditions == {outage.Condition.DELETED}:
-        # The swarm is gone, so no service has an image that `up` could keep.
-        refresh = hints.make("refresh", FORCE=True)
-        up = hints.make("up")
-
-    lines = []
-    for host, condition in survey.down.items():
-        if condition is outage.Condition.DELETED:
-            advice = (
-                f"To recreate it, check out the deployed commit, and run '{refresh}' "
-                f"and then '{up}'."
-            )
-        elif condition is outage.Condition.UNCERTAIN:
-            advice = f"To restart it anyway, run '{hints.make('recover', HOST=host)}'."
-        elif host == jump and condition is outage.Condition.UNREACHABLE:
-            advice = (
-                f"If your IP address is not in {wording.spell('operatorNetworks')}, "
-                f"repeat the command with {hints.option('ADMIT')}."
-            )
-        else:
-            advice = f"When Azure can run it again, run '{hints.make('recover')}'."
-        lines.append(f"{host} {condition}. {advice}")
-    return lines

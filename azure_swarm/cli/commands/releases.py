@@ -3,35 +3,42 @@
 import json
 from typing import Any
 
-from azure_swarm.operate import messages
-from azure_swarm.operate.releases import rollback_plans, swarm_list
+from azure_swarm.operate import messages, terminal
+from azure_swarm.operate.health import inspection, verdicts
+from azure_swarm.operate.releases import records, rollback_plans, swarm_list
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import record
 
 
 def run(stack: Stack, as_json: bool) -> int:
-    """Print the releases, the newest first, and mark the one that the swarm runs."""
-    stack.require_swarm()
-    planner = rollback_plans.Planner(stack)
-    changed = planner.list_deviating()
-    left_alone = [name for name in changed if planner.was_left_alone(name)]
-    deviating = [name for name in changed if name not in left_alone]
-    running = None if deviating else planner.record.find_running()
-    if running and not running.services.keys() <= planner.running.keys():
-        # A rollback does not recreate a service that was removed or renamed.
-        running = None
-    listed = planner.record.releases[::-1]
+    """Print the releases, the newest first, and mark the one that the swarm runs.
+
+    The record is in the state, so this also works during an outage.
+    """
+    observation = inspection.observe_health(stack)
+    swarm = observation.swarm
+    planner = rollback_plans.Planner(stack, swarm.survey) if swarm else None
+    stored = planner.record if planner else records.read_offline(stack)
+    modified = observation.releases.modified
+    left_alone = list(filter(planner.was_left_alone, modified)) if planner else []
+    deviating = [name for name in modified if name not in left_alone]
+    current = None if deviating else stored.find_running()
+    listed = stored.releases[::-1]
     if as_json:
-        rows = [{**_make_row(one), "running": one is running} for one in listed]
+        rows = [
+            {**_make_row(one), "running": one is current if swarm else None}
+            for one in listed
+        ]
         print(json.dumps(rows, indent=2))
         return 0
 
+    label = "runs now" if swarm else "last deployed"
     applications = _list_own_columns(listed)
     table = []
     for release in listed:
         origin = release.origin
         time = origin.time[:16].replace("T", " ")
-        mark = "runs now" if release is running else ""
+        mark = label if release is current else ""
         titles = {name: own.title for name, own in release.applications.items()}
         commits = [origin.title, *(titles.get(name, "-") for name in applications)]
         table.append([str(release.number), time, *commits, origin.person, mark])
@@ -39,24 +46,24 @@ def run(stack: Stack, as_json: bool) -> int:
     print(
         messages.make_table(heads, table) or f"Stack {stack.name} has no release yet."
     )
-    for name, hold in sorted(planner.record.holds.items()):
+    for name, hold in sorted(stored.holds.items()):
         print(f"Service {name} is rolled back to release {hold.release}.")
     for name in left_alone:
         print(
             f"Service {name} keeps changes of a failed update, which a rollback does not undo."
         )
-    if promoted := planner.record.promotion:
+    if promoted := stored.promotion:
         result = (
             "" if promoted.is_complete else "; it, or a later build, did not finish"
         )
         print(
             f"The last promotion was release {promoted.release} of stack {promoted.stack}{result}."
         )
-    if listed and deviating:
-        print(f"These services differ from their release: {', '.join(deviating)}.")
+    if listed and planner:
         goal = "return to the last good release after a failed update"
         if due := list(filter(planner.can_roll_back, deviating)):
             print(planner.suggest_rollback(goal, due))
+    terminal.say(f"\n{verdicts.make(observation).make_line()}")
     return 0
 
 

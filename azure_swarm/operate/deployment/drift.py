@@ -13,7 +13,7 @@ from typing import Any
 from azure_swarm import hints, operate, values
 from azure_swarm.engine_api import routing
 from azure_swarm.operate.deployment import refreshes
-from azure_swarm.operate.stack import events, pulumi_cli, state, takeover
+from azure_swarm.operate.stack import events, pulumi_cli, release_state, state, takeover
 from azure_swarm.operate.stacks import Stack
 
 _Object = Mapping[str, Any]
@@ -81,7 +81,31 @@ def check(stack: Stack) -> Report:
         return dataclasses.replace(report, problems=problems)
 
     with refreshes.forward_registries(stack):
-        return _compare(stack, entries)
+        return _excuse_failures(stack, _compare(stack, entries))
+
+
+def _excuse_failures(stack: Stack, report: Report) -> Report:
+    """Report the changes of a failed update as problems, unless a rollback holds their job."""
+    failed = []
+    held = []
+    for cluster in stack.list_clusters():
+        entries = release_state.index_services(cluster.export)
+        suspended = release_state.read_record(cluster.export).list_suspended()
+        failed += [
+            entries[name]["urn"] for name in entries if name in cluster.swarm.incomplete
+        ]
+        held += [entries[name]["urn"] for name in entries if name in suspended]
+
+    drift = []
+    problems = list(report.problems)
+    for found in report.drift:
+        if found.deleted or found.urn not in failed:
+            drift.append(found)
+        else:
+            problems.append(Problem(found.urn, "The last update failed to deploy it."))
+    return Report(
+        report.checked, drift, [one for one in problems if one.urn not in held]
+    )
 
 
 def _is_managed(entry: _Object) -> bool:

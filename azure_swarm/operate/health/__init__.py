@@ -1,8 +1,8 @@
 """Inspects a running stack and reports its problems, without changing it.
 
-Start with doctor.py, whose `CHECKS` lists every check of `doctor`. inspection.py queries the hosts
-and returns an `Observation` (observations.py), which the checks evaluate without any I/O.
-causes.py then groups the findings under their root causes.
+inspection.py takes one snapshot, an `Observation` (observations.py). The `CHECKS` of doctor.py
+examine it without any I/O, causes.py groups their findings under root causes, and verdicts.py
+derives the verdict. deployed.py ends the commands that change a stack with it.
 
 status.py builds the tables of `status`, and spreading.py adds the hint about idle workers. jobs.py
 reports the runs of scheduled jobs. endpoints.py probes published ports, and site_probes.py probes

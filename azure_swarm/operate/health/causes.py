@@ -1,4 +1,4 @@
-"""Groups `doctor`'s findings under their root causes, without I/O.
+"""Groups findings under their root causes, without I/O.
 
 A finding names the topics that it is `about`, and the topics that it `explains`. A topic is a
 string that the functions of this module make, such as "health of shop_web".
@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterable
 
 from azure_swarm.engine_api import Service, constraints, disk, names, rollout_status
 from azure_swarm.operate.health.observations import Observation, Swarm
-from azure_swarm.operate.messages import Finding
+from azure_swarm.operate.messages import Finding, Impact
 
 QUORUM = "quorum"
 """The topic of a swarm in which no manager responds."""
@@ -46,7 +46,7 @@ def group(findings: Iterable[Finding]) -> list[Finding]:
     """Return the root causes among ordered findings, each with its symptoms.
 
     A finding is a symptom of the first earlier cause that explains one of its topics. That cause
-    then also explains whatever the symptom explains.
+    then also explains whatever the symptom explains. Causes of an outage come before mere risks.
     """
     roots: list[Finding] = []
     for finding in findings:
@@ -60,7 +60,12 @@ def group(findings: Iterable[Finding]) -> list[Finding]:
                 break
         else:
             roots.append(finding)
-    return roots
+    return sorted(roots, key=lambda root: get_impact(root) < Impact.DEGRADED)
+
+
+def get_impact(root: Finding) -> Impact:
+    """Return the worst impact of a finding and its symptoms."""
+    return max(finding.impact for finding in (root, *root.symptoms))
 
 
 def list_host_effects(observation: Observation, hosts: Collection[str]) -> list[str]:

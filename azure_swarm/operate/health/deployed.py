@@ -1,26 +1,32 @@
-"""Shows a deployment from the stack's outputs, and waits for its URLs to respond."""
+"""Ends a command that has changed a stack: waits for its URLs, and shows the verdict."""
 
 import asyncio
+import contextlib
 import dataclasses
 import time
-from collections.abc import Callable
 
 from azure_swarm import operate
-from azure_swarm.operate import terminal
+from azure_swarm.engine_api import rollout_status
+from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.health import (
     endpoints,
-    failed_releases,
+    inspection,
+    replica_checks,
     site_checks,
     site_probes,
     status,
+    verdicts,
 )
 from azure_swarm.operate.health.observations import Observation
-from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import waiting
+from azure_swarm.providers.swarm.transport.hosts import Hosts
 
 # Caddy requests certificates at startup, and again after 1, 3 and 5 minutes. The requests fail
 # until the proxies serve port 80, which they take over from an older proxy one host at a time.
 _SITES_SECONDS = 300.0
+_SETTLING_SECONDS = 60.0
 _PAUSE_SECONDS = 2.0
 _PROGRESS_SECONDS = 10.0
 # Require several consecutive successes: each proxy fetches certificates independently, and one
@@ -33,22 +39,32 @@ def read_status(stack: Stack) -> status.Status:
     return status.make_status(stack.name, stack.public.require_outputs())
 
 
-def read_urls(stack: Stack) -> status.Status:
-    """Like `read_status`, but without the nodes and the services."""
-    return dataclasses.replace(read_status(stack), nodes=(), services={})
+def show_outputs(stack: Stack) -> None:
+    """Print the nodes and images of the last deployment."""
+    for cluster in stack.list_chosen():
+        terminal.show(f"{status.tabulate_outputs(read_status(cluster))}\n")
 
 
-def wait_and_show(
-    stack: Stack,
-    seconds: float,
-    read: Callable[[Stack], status.Status] = read_status,
-) -> int:
-    """Wait until published ports and sites respond, print the outputs, and return the exit code."""
-    clusters = stack.list_chosen()
-    return max(_show_cluster(cluster, read(cluster), seconds) for cluster in clusters)
+def show_verdict(stack: Stack) -> None:
+    """Print the verdict on each deployed cluster, without waiting and without advice."""
+    try:
+        for cluster in stack.list_chosen():
+            if cluster.outputs and cluster.swarm.nodes:
+                line = verdicts.make(inspection.observe_health(cluster)).make_line()
+                terminal.say(
+                    f"Cluster {cluster.cluster}: {line}" if cluster.cluster else line
+                )
+    except (operate.ToolError, kit.ResourceError) as error:
+        terminal.log(f"The health of the stack could not be read: {error}")
 
 
-def _show_cluster(stack: Stack, outputs: status.Status, seconds: float) -> int:
+def wait_and_show(stack: Stack, seconds: float) -> int:
+    """Wait until ports and sites respond, and show the verdict. Return 1 if one of them fails."""
+    return max(_show_cluster(cluster, seconds) for cluster in stack.list_chosen())
+
+
+def _show_cluster(stack: Stack, seconds: float) -> int:
+    outputs = read_status(stack)
     started = time.monotonic()
     answers = operate.run(endpoints.probe_all(outputs.urls, seconds))
     waited = time.monotonic() - started
@@ -57,15 +73,46 @@ def _show_cluster(stack: Stack, outputs: status.Status, seconds: float) -> int:
 
     survey = None
     if outputs.sites:
-        seconds = max(seconds, _SITES_SECONDS)
         survey = operate.run(_wait_for_sites(stack, outputs.sites, seconds))
 
-    if stack.cluster:
-        print(f"\nCluster {stack.cluster}:")
-    # An update has just compared the swarm with the program, so the outputs are enough.
-    seen = Observation(stack.hints, state.DesiredSwarm(), answers=answers, sites=survey)
-    print(status.make_text(outputs, seen))
-    return get_exit_code(seen)
+    seen = inspection.observe_hosts(stack)
+    seen = dataclasses.replace(seen, answers=answers, sites=survey)
+    if is_serving(seen) and _is_settling(seen):
+        terminal.log("Waiting for the tasks that have just started.")
+        seen = stack.connect(lambda hosts: _wait_for_tasks(hosts, seen))
+
+    parts = [f"\nCluster {stack.cluster}:"] if stack.cluster else []
+    parts.append(status.tabulate_urls(seen))
+    if survey:
+        parts.append(site_checks.make_curl_commands(survey))
+    if seen.desired.nodes:
+        parts.append(verdicts.make(inspection.add_releases(stack, seen)).make_text())
+    terminal.say("\n\n".join(filter(None, parts)))
+    return 0 if is_serving(seen) else 1
+
+
+def _is_settling(seen: Observation) -> bool:
+    """True if a service's problem may end by itself, because a task is starting or is new."""
+    if (swarm := seen.swarm) is None:
+        return False
+    failing = replica_checks.list_failing(seen, swarm)
+    loops = swarm.list_restart_loops(seen.now).values()
+    looping = [ended[0]["ServiceID"] for ended in loops]
+    for task in rollout_status.list_alive(swarm.tasks, swarm.nodes):
+        is_starting = task.get("NodeID") and task["Status"]["State"] != "running"
+        if task["ServiceID"] in (failing if is_starting else looping):
+            return True
+    return False
+
+
+async def _wait_for_tasks(hosts: Hosts, seen: Observation) -> Observation:
+    """Read the swarm again until it has settled, fails to respond, or the time is up."""
+    waiter = waiting.Waiter("the tasks to start", _SETTLING_SECONDS)
+    with contextlib.suppress(kit.ResourceError):
+        while _is_settling(seen):
+            await waiter.pause()
+            seen = await inspection.update_swarm(hosts, seen)
+    return seen
 
 
 def wait_for_sites(stack: Stack, plan: site_probes.Plan) -> site_probes.Survey:
@@ -78,7 +125,10 @@ async def _wait_for_sites(
     plan: site_probes.Plan,
     seconds: float,
 ) -> site_probes.Survey:
-    """Probe the sites until they are ready or the timeout expires, and return the last results."""
+    """Probe the sites until they are ready or the timeout expires, and return the last results.
+
+    `seconds` is the time for the applications. Proxies and certificates may take longer.
+    """
     started = time.monotonic()
     next_progress = 0.0
     good_surveys = 0
@@ -87,31 +137,22 @@ async def _wait_for_sites(
         missing = site_checks.list_missing(survey)
         good_surveys = 0 if missing else good_surveys + 1
         waited = time.monotonic() - started
+        if not site_checks.is_set_up(survey):
+            seconds = max(seconds, _SITES_SECONDS)
         if good_surveys == _GOOD_SURVEYS or waited >= seconds:
             return survey
 
         if missing:
             if waited >= next_progress:
-                what = status.join_names(missing)
+                what = messages.join_names(missing)
                 terminal.log(f"Waiting for {what}: {waited:.0f} of {seconds:.0f} s.")
                 next_progress = waited + _PROGRESS_SECONDS
             await asyncio.sleep(_PAUSE_SECONDS)
         survey = await site_probes.ask_proxies(survey)
 
 
-def get_exit_code(seen: Observation) -> int:
-    """Return 1 if a service has failed or is paused, or if the swarm, a URL or a site fails."""
-    if failed_releases.list_names(seen) or seen.paused:
-        return 1
-    if seen.swarm_error or (seen.sites and site_checks.list_missing(seen.sites)):
-        return 1
-    return 0 if all(answer.succeeded for answer in seen.answers.values()) else 1
-
-
-def show_outputs(stack: Stack) -> None:
-    """Print the nodes and images, which `wait_and_show` still includes."""
-
-
-def show_verdict(stack: Stack) -> None:
-    """Point to the verdict, which only `status` computes so far."""
-    print(f"'{stack.hints.make('status')}' shows the stack's health.")
+def is_serving(seen: Observation) -> bool:
+    """True if all ports and sites respond, and the sites have their routes and certificates."""
+    if seen.sites and site_checks.list_missing(seen.sites):
+        return False
+    return all(answer.succeeded for answer in seen.answers.values())

@@ -1,14 +1,13 @@
 """Diagnoses a stack's problems and suggests a command to fix each, without I/O.
 
-`CHECKS` lists all checks of `doctor`. The host checks are defined in this module.
+`CHECKS` lists all checks. The host checks are defined in this module.
 """
 
 import collections
 import dataclasses
 import datetime
-import json
 import statistics
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from azure_swarm import wording
 from azure_swarm.arm import retirements
@@ -17,9 +16,10 @@ from azure_swarm.operate import messages
 from azure_swarm.operate.health import (
     causes,
     failed_releases,
-    local_machine,
+    jobs,
     outages,
     port_checks,
+    replica_checks,
     site_checks,
     spreading,
     swarm_checks,
@@ -27,7 +27,8 @@ from azure_swarm.operate.health import (
 )
 from azure_swarm.operate.health.observations import DISK_LIMIT, Observation
 from azure_swarm.operate.hosts import host_script
-from azure_swarm.operate.messages import Finding
+from azure_swarm.operate.messages import Finding, Impact
+from azure_swarm.providers.swarm.types import host_ready
 
 _DAY = 86_400.0
 # Taking a host out of service takes minutes: health probes must fail, tasks must move, and the
@@ -42,6 +43,7 @@ _RENEWALS = {
 }
 _CLOCK_TOLERANCE = 2.0
 _RETIREMENT_NOTICE = datetime.timedelta(days=90)
+_READ_ERRORS = "sudo journalctl --priority err --lines 20 --no-pager"
 _SKIPPED = "Hosts and services were not checked, because required machines are stopped."
 
 
@@ -53,7 +55,7 @@ def check_stopped(observation: Observation) -> list[Finding]:
 def check_deleted(observation: Observation) -> list[Finding]:
     """Report deleted VMs, unless the surviving managers must first regain a quorum."""
     has_manager = any(
-        name in observation.reports for name in observation.desired.managers
+        name in observation.reachable for name in observation.desired.managers
     )
     if not observation.deleted or (observation.swarm is None and has_manager):
         return []
@@ -64,7 +66,9 @@ def check_connections(observation: Observation) -> list[Finding]:
     """Report unreachable hosts and Docker engines that do not respond."""
     absent = [*observation.stopped, *observation.deleted]
     failed = [
-        host for host in observation.hosts if host.error and host.name not in absent
+        host
+        for host in observation.hosts
+        if host.error and not host.info and host.name not in absent
     ]
     if not failed or observation.jump_name in absent:
         return []
@@ -85,8 +89,21 @@ def check_connections(observation: Observation) -> list[Finding]:
         if host in unreachable:
             findings.append(outages.explain_lost(observation, host))
         else:
-            findings.append(outages.explain_partial_response(observation, host))
+            findings.append(outages.explain_failed_engine(observation, host))
     return findings
+
+
+def check_reports(observation: Observation) -> list[Finding]:
+    """Report hosts whose engine responds, but whose health report has failed."""
+    return [
+        Finding(
+            f"Host {host.name} could not be checked.",
+            host.error,
+            observation.commands.on(host.name, _READ_ERRORS),
+        )
+        for host in observation.hosts
+        if host.error and host.info
+    ]
 
 
 def check_jump_host(observation: Observation) -> list[Finding]:
@@ -94,22 +111,23 @@ def check_jump_host(observation: Observation) -> list[Finding]:
 
     Such a jump host works, but it may be less hardened and may not install upgrades.
     """
-    if not observation.jump_failure:
+    failure = host_ready.find_failure(observation.jump_name, observation.jump_setup)
+    if not failure:
         return []
     what = "The jump host is not fully installed."
-    if observation.jump_failure.endswith("its setup is unfinished."):
+    if host_ready.is_unfinished(observation.jump_setup):
         why = (
-            f"{observation.jump_failure} The jump host retries every 30 seconds. "
+            f"{failure} The jump host retries every 30 seconds. "
             "Check that its subnet can reach Debian's package mirror."
         )
         return [Finding(what, why, observation.commands.make("doctor"))]
 
     # Jump hosts of earlier releases do not repeat their setup.
     why = (
-        f"{observation.jump_failure} Set {wording.spell('jumpSize')} to another size first, "
+        f"{failure} Set {wording.spell('jumpSize')} to another size first, "
         "which replaces the jump host."
     )
-    command = observation.commands.make("up")
+    command = observation.commands.repair
     return [Finding(what, why, command)]
 
 
@@ -207,7 +225,7 @@ def check_certificates(observation: Observation) -> list[Finding]:
                     "The certificate is issued when the host is created. "
                     "Replace the host to get a new certificate."
                 )
-                command = observation.commands.make("up")
+                command = observation.commands.repair
             findings.append(Finding(what, why, command))
     return findings
 
@@ -273,53 +291,77 @@ def check_retirements(observation: Observation) -> list[Finding]:
     for end, names in sorted(users.items()):
         verb = "ends" if end.day > today else "ended"
         what = f"{end.subject} {verb} on {end.day}; used by {', '.join(sorted(names))}."
-        findings.append(Finding(what, end.advice, observation.commands.make("up")))
+        findings.append(Finding(what, end.advice, observation.commands.repair))
     return findings
 
 
-# A finding can explain only later findings, so causes must precede their symptoms.
-CHECKS: Sequence[Callable[[Observation], list[Finding]]] = (
-    check_stopped,
-    check_connections,
-    check_deleted,
-    swarm_checks.check_state,
-    swarm_checks.check_locked,
-    swarm_checks.check_quorum,
-    swarm_checks.check_expired,
-    check_jump_host,
-    swarm_checks.check_managers,
-    swarm_checks.check_nodes,
-    check_disks,
-    volume_checks.check_volume_disk,
-    volume_checks.check_waiting,
-    volume_checks.check_options,
-    check_clocks,
-    check_certificates,
-    check_logins,
-    check_automation,
-    failed_releases.check_releases,
-    swarm_checks.check_one_off_jobs,
-    swarm_checks.check_pending_tasks,
-    swarm_checks.check_restart_loops,
-    swarm_checks.check_failures,
-    swarm_checks.check_constraints,
-    check_leaving,
-    check_restarts,
-    swarm_checks.check_drift,
-    port_checks.check_ports,
-    port_checks.check_answers,
-    site_checks.check_routes,
-    site_checks.check_names,
-    site_checks.check_sites,
-    volume_checks.check_homes,
-    volume_checks.check_backup,
-    check_retirements,
-)
+# A finding can explain only later findings, so causes must precede their symptoms. A check with
+# an impact must need only the facts of `inspection.observe_health`.
+CHECKS: Mapping[Callable[[Observation], list[Finding]], Impact] = {
+    check_stopped: Impact.DEGRADED,
+    check_connections: Impact.DEGRADED,
+    check_deleted: Impact.DEGRADED,
+    swarm_checks.check_state: Impact.DEGRADED,
+    swarm_checks.check_locked: Impact.DEGRADED,
+    swarm_checks.check_quorum: Impact.DEGRADED,
+    swarm_checks.check_expired: Impact.DEGRADED,
+    swarm_checks.check_managers: Impact.DEGRADED,
+    swarm_checks.check_nodes: Impact.DEGRADED,
+    check_reports: Impact.NONE,
+    check_jump_host: Impact.NONE,
+    check_disks: Impact.NONE,
+    volume_checks.check_volume_disk: Impact.NONE,
+    volume_checks.check_waiting: Impact.DEGRADED,
+    volume_checks.check_options: Impact.NONE,
+    check_clocks: Impact.NONE,
+    check_certificates: Impact.NONE,
+    check_logins: Impact.NONE,
+    check_automation: Impact.NONE,
+    failed_releases.check_record: Impact.DEGRADED,
+    failed_releases.check_running_update: Impact.UPDATE,
+    failed_releases.check_releases: Impact.DEGRADED,
+    swarm_checks.check_one_off_jobs: Impact.NONE,
+    swarm_checks.check_pending_tasks: Impact.NONE,
+    swarm_checks.check_restart_loops: Impact.DEGRADED,
+    swarm_checks.check_failures: Impact.NONE,
+    jobs.check_runs: Impact.NONE,
+    swarm_checks.check_constraints: Impact.NONE,
+    check_leaving: Impact.NONE,
+    check_restarts: Impact.NONE,
+    swarm_checks.check_drift: Impact.NONE,
+    replica_checks.check_presence: Impact.DEGRADED,
+    replica_checks.check_replicas: Impact.DEGRADED,
+    port_checks.check_ports: Impact.NONE,
+    port_checks.check_answers: Impact.DOWN,
+    site_checks.check_proxies: Impact.DOWN,
+    site_checks.check_routes: Impact.DEGRADED,
+    site_checks.check_certificates: Impact.DEGRADED,
+    site_checks.check_names: Impact.NONE,
+    site_checks.check_sites: Impact.DOWN,
+    failed_releases.check_last_update: Impact.UPDATE,
+    volume_checks.check_homes: Impact.NONE,
+    volume_checks.check_backup: Impact.NONE,
+    check_retirements: Impact.NONE,
+}
+
+
+def run_checks(observation: Observation) -> list[Finding]:
+    """Return the findings of every check, each with its impact."""
+    findings = []
+    for check, impact in CHECKS.items():
+        findings += [
+            dataclasses.replace(one, impact=impact) for one in check(observation)
+        ]
+    return findings
 
 
 def examine(observation: Observation) -> list[Finding]:
-    """Run every check, and return the root causes with their symptoms."""
-    return causes.group(finding for check in CHECKS for finding in check(observation))
+    """Return the root causes that make `doctor` fail, with their symptoms.
+
+    An unsuccessful update that has broken nothing is only part of the verdict.
+    """
+    roots = causes.group(run_checks(observation))
+    return [one for one in roots if one.impact is not Impact.UPDATE or one.symptoms]
 
 
 def format_findings(findings: Sequence[Finding]) -> list[str]:
@@ -340,7 +382,7 @@ def format_findings(findings: Sequence[Finding]) -> list[str]:
 
 
 def make_text(observation: Observation, findings: Sequence[Finding]) -> str:
-    """Return the text that `doctor` prints."""
+    """Return the text that `doctor` prints after the verdict."""
     hosts = messages.count(len(observation.hosts), "host")
     services = messages.count(len(observation.desired.services), "service")
     scope = f"{len(CHECKS)} checks of {hosts} and {services}."
@@ -354,7 +396,7 @@ def make_text(observation: Observation, findings: Sequence[Finding]) -> str:
     parts += skipped
     if findings:
         parts.append(f"{messages.count(len(findings), 'finding')} in {scope}")
-    elif skipped:
+    elif skipped or run_checks(observation):
         parts.append("The other checks did not find a problem.")
     else:
         parts.append(f"Nothing is wrong: {scope}")
@@ -374,15 +416,12 @@ def _make_spreading_hint(observation: Observation) -> str:
     return spreading.make_hint(observation.swarm, observation.commands)
 
 
-def make_json(
-    observation: Observation,
-    findings: Sequence[Finding],
-    conditions: Sequence[local_machine.Condition],
-) -> str:
-    """Return the JSON that `doctor --json` prints."""
-    report = {
+def make_report(
+    observation: Observation, findings: Sequence[Finding]
+) -> dict[str, object]:
+    """Return the stack's part of `doctor --json`."""
+    report: dict[str, object] = {
         "stack": observation.commands.stack,
-        "machine": [dataclasses.asdict(condition) for condition in conditions],
         "hosts": [host.name for host in observation.hosts],
         "findings": [finding.to_json() for finding in findings],
         "skipped": _list_skipped(observation),
@@ -391,4 +430,4 @@ def make_json(
     }
     if observation.is_skipped:
         report["error"] = _SKIPPED
-    return json.dumps(report, indent=2)
+    return report

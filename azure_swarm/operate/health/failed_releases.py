@@ -1,4 +1,4 @@
-"""Finds services whose failed update is still deployed, for `status` and `doctor`. Pure."""
+"""The checks for updates that have failed or not finished. They do no I/O."""
 
 from azure_swarm.engine_api import (
     Service,
@@ -7,6 +7,7 @@ from azure_swarm.engine_api import (
     one_off_jobs,
     rollout_status,
 )
+from azure_swarm.operate import messages
 from azure_swarm.operate.health import causes
 from azure_swarm.operate.health.observations import Observation, Plain, Swarm
 from azure_swarm.operate.messages import Finding
@@ -38,6 +39,14 @@ def list_jobs(desired: state.DesiredSwarm, swarm: Swarm) -> list[str]:
         if failed and not is_done and not automation.find_schedule(service["Spec"]):
             names.append(spec.name)
     return names
+
+
+def list_expected(observation: Observation) -> list[Plain]:
+    """List the services that should work now, which excludes the jobs of a failed update."""
+    if (swarm := observation.swarm) is None:
+        return []
+    jobs = [*list_jobs(observation.desired, swarm), *observation.releases.held_jobs]
+    return [service for service in swarm.services if Service(service).name not in jobs]
 
 
 def list_effects(name: str) -> list[str]:
@@ -72,6 +81,11 @@ def _has_failed(observation: Observation, swarm: Swarm, service: Plain) -> bool:
     return is_looping or result.verdict is not rollout_status.Verdict.DONE
 
 
+def suggest_deployment(observation: Observation) -> str:
+    """Return the command that deploys a fix, which is `promote` after a failed promotion."""
+    return observation.releases.command or observation.commands.make("up")
+
+
 def suggest_rollback(observation: Observation, spec: Plain) -> tuple[str, str]:
     """Return the command that rolls back a service, and a caution to append for a database."""
     if not databases.is_database(spec):
@@ -99,3 +113,43 @@ def check_releases(observation: Observation) -> list[Finding]:
         explains += causes.list_service_effects(observation.swarm, name)
         findings.append(Finding(what, why, command, lines, explains=explains))
     return findings
+
+
+def check_record(observation: Observation) -> list[Finding]:
+    """Report a release record that this version of azure-swarm cannot read."""
+    why = observation.releases.error
+    return [Finding("The release record cannot be read.", why, "")] if why else []
+
+
+def check_running_update(observation: Observation) -> list[Finding]:
+    """Report an unfinished update, which explains why services differ from the state."""
+    if not observation.is_updating:
+        return []
+    why = (
+        "If somebody is deploying, wait. Otherwise, this command continues the update. "
+        f"If the stack is locked, first run '{observation.commands.pulumi('cancel')}'."
+    )
+    names = observation.swarm.specs if observation.swarm else ()
+    finding = Finding(
+        "An update is running or was interrupted.",
+        why,
+        suggest_deployment(observation),
+        explains=list(map(causes.spec, [*names, *observation.desired.services])),
+    )
+    return [finding]
+
+
+def check_last_update(observation: Observation) -> list[Finding]:
+    """Report that the last update has made no release, even if all services work."""
+    live = observation.releases
+    if live.failed:
+        what = f"The last update failed to deploy {messages.join_names(live.failed)}."
+        why = "Fix or revert the change, and deploy again."
+    elif live.unreleased:
+        names = messages.join_names(live.unreleased)
+        what = f"An unfinished release has changed {names}."
+        why = "Unless an update is in progress, deploy a complete release."
+    else:
+        return []
+    about = list(map(causes.spec, [*live.failed, *live.unreleased]))
+    return [Finding(what, why, live.command, about=about)]

@@ -1,9 +1,11 @@
-"""Collects the data for `status` and `doctor` from hosts, managers and endpoints.
+"""Takes the snapshot of a stack that the checks examine. All queries are read-only.
 
-All queries are read-only.
+`observe_health` reads every fact that the verdict depends on. `observe` adds the slower details,
+which only explain a problem or show a risk, so both depths give the same verdict.
 """
 
 import asyncio
+import concurrent.futures
 import contextlib
 import dataclasses
 import json
@@ -11,11 +13,10 @@ import pathlib
 import re
 import shlex
 import time
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import operate, ssh
-from azure_swarm.arm import catalogue
 from azure_swarm.engine_api import Service, disk, homes, rollout_status
 from azure_swarm.engine_api.names import BRANCH_LABEL, RUN_LABEL
 from azure_swarm.operate import settings_files
@@ -26,7 +27,6 @@ from azure_swarm.operate.health import (
     jobs,
     site_checks,
     site_probes,
-    swarm_checks,
 )
 from azure_swarm.operate.health.observations import (
     Host,
@@ -35,18 +35,20 @@ from azure_swarm.operate.health.observations import (
     Plain,
     Swarm,
 )
-from azure_swarm.operate.hosts import host_script, power
-from azure_swarm.operate.stack import state
+from azure_swarm.operate.hosts import host_script, outage, power
+from azure_swarm.operate.releases import live_releases, swarm_list
+from azure_swarm.operate.stack import state, takeover
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import explanations
-from azure_swarm.providers.swarm.transport import resource_manager, waiting
+from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import (
     CONNECT_SECONDS,
     EngineError,
     Hosts,
     HostUnreachable,
 )
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.types import host_ready
 from azure_swarm.providers.swarm.volumes import anonymous_volumes
 
@@ -78,80 +80,59 @@ _NO_PYTHON = (
 )
 
 
-def inspect_swarm(
-    stack: Stack,
-    then: Callable[[Hosts, Swarm], Awaitable[None]] | None = None,
-) -> tuple[Swarm | None, str]:
-    """Return the live swarm state and a description of any problem in reading it.
-
-    The swarm is None if no manager responds. The description names the hosts that are stopped,
-    locked or unreachable. If a manager responds, `then` may use the same connections.
-    """
-    desired = stack.swarm
-    if not desired.nodes:
-        return None, stack.explain_absence().rstrip(".")
-    stopped = power.find_stopped(stack)
-    if stopped.blocks:
-        return None, stopped.advice
-
-    async def inspect(hosts: Hosts) -> tuple[Swarm | None, str]:
-        inspected = await _query_engines(hosts, desired.managers)
-        swarm, error = await _query_swarm(hosts, inspected)
-        if swarm and then:
-            await then(hosts, swarm)
-        observation = Observation(stack.hints, desired, inspected)
-
-        trouble = [stopped.advice] if stopped.names else []
-        for locked in swarm_checks.check_locked(observation):
-            what = locked.what.rstrip(".")
-            trouble.append(f"{what}: '{locked.command}' unlocks it")
-        if swarm is None and observation.expired:
-            trouble.append(
-                "The managers were stopped until their certificates expired: "
-                f"run '{stack.hints.make('wake')}'"
-            )
-        return swarm, "; ".join(trouble) or error
-
-    try:
-        return stack.connect(inspect)
-    except operate.ToolError as error:
-        return None, str(error).rstrip(".")
-
-
 def observe(stack: Stack) -> Observation:
-    """Collect everything that `doctor` examines.
+    """Collect everything that `doctor` examines. Raise a `ToolError` without stack outputs."""
+    health = observe_health(stack)
 
-    Raise a `ToolError` if the stack has no outputs.
-    """
-    stack.require_outputs()
-    stopped = power.find_stopped(stack)
-    if stopped.blocks:
-        return dataclasses.replace(
-            _read_state(stack, stopped),
-            swarm_error="required machines are stopped",
-            is_skipped=True,
-        )
-    collect = _make_collector(stack, stopped)
-
-    async def collect_all(hosts: Hosts) -> Observation:
-        observation = await collect(hosts)
+    async def collect(hosts: Hosts) -> Observation:
+        observation = await add_details(stack, hosts, health)
         copies = await _measure_copies(hosts, observation)
         empty = await empty_mounts.find(hosts, observation)
         return dataclasses.replace(observation, copies=copies, empty_mounts=empty)
 
-    observation = stack.connect(collect_all)
-    return dataclasses.replace(observation, deleted=_list_deleted(stack, observation))
+    return stack.connect(collect)
 
 
-def make_collector(stack: Stack) -> Callable[[Hosts], Awaitable[Observation]]:
-    """Return a coroutine function that queries the hosts and builds an `Observation`.
+def observe_health(stack: Stack) -> Observation:
+    """Read the hosts, swarm, release and URLs. Raise a `ToolError` without stack outputs."""
+    stack.require_outputs()
+    # The probes run concurrently, so that timeouts do not add up during an outage.
+    with concurrent.futures.ThreadPoolExecutor() as thread:
+        probing = thread.submit(operate.run, probe(stack))
+        observation = add_releases(stack, observe_hosts(stack))
+    answers, sites = probing.result()
+    return dataclasses.replace(observation, answers=answers, sites=sites)
 
-    Raise `ToolError` if the jump host or at least half of the managers are stopped.
-    """
-    stopped = power.find_stopped(stack)
-    if stopped.blocks:
-        raise operate.ToolError(f"{stopped.advice}.")
-    return _make_collector(stack, stopped)
+
+def observe_hosts(stack: Stack, stopped: power.Stopped | None = None) -> Observation:
+    """Read the VMs, hosts and swarm. By default, ask Azure which VMs are `stopped`."""
+    known = _read_state(stack, stopped or power.find_stopped(stack))
+    if not known.hosts:
+        return dataclasses.replace(
+            known, swarm_error=stack.explain_absence().rstrip(".")
+        )
+    return stack.connect(lambda hosts: add_hosts(stack, hosts, known))
+
+
+async def probe(
+    stack: Stack,
+) -> tuple[dict[str, endpoints.Answer], site_probes.Survey | None]:
+    """Probe the published ports and the sites once."""
+    ports = endpoints.probe_all(site_probes.list_port_urls(stack.outputs))
+    if plan := site_probes.find_plan(stack.outputs):
+        return await asyncio.gather(ports, site_probes.take_survey(stack, plan))
+    return await ports, None
+
+
+def add_releases(stack: Stack, known: Observation) -> Observation:
+    """Add the releases that the swarm runs to an observation."""
+    releases = live_releases.LiveReleases()
+    try:
+        if known.swarm:
+            releases = live_releases.read(stack, known.swarm.survey)
+    except operate.ToolError as error:
+        releases = live_releases.LiveReleases(error=str(error))
+    return dataclasses.replace(known, releases=releases)
 
 
 def _read_state(stack: Stack, stopped: power.Stopped) -> Observation:
@@ -162,11 +143,12 @@ def _read_state(stack: Stack, stopped: power.Stopped) -> Observation:
         desired=stack.swarm,
         hosts=[Host(name) for name in state.list_hosts(export)],
         urls=site_probes.list_port_urls(stack.outputs),
-        jump_host=stack.access.jump_host or "",
-        jump_name=stack.access.jump_name or "",
+        is_updating=takeover.was_interrupted(stack.whole_export),
+        resources=state.list_resources(export),
         lost_nodes=stack.lost_nodes,
         autolock=bool(stack.unlock_key),
         stopped=stopped.names,
+        is_skipped=stopped.blocks,
         machines=list(state.list_machines(export)),
         compose_files=settings_files.list_applications(
             stack.name, stack.project.folder
@@ -175,76 +157,84 @@ def _read_state(stack: Stack, stopped: power.Stopped) -> Observation:
     )
 
 
-def _make_collector(
-    stack: Stack,
-    stopped: power.Stopped,
-) -> Callable[[Hosts], Awaitable[Observation]]:
-    known = _read_state(stack, stopped)
-    resources = state.list_resources(stack.export)
-    logins = state.list_registry_logins(stack.export)
-    plan = site_probes.find_plan(stack.outputs)
+async def add_hosts(stack: Stack, hosts: Hosts, known: Observation) -> Observation:
+    """Add the hosts and the swarm to an observation, waiting once for each lost host."""
+    jump = stack.access.jump_name or ""
+    known = dataclasses.replace(
+        known, jump_name=jump, jump_host=stack.access.jump_host or ""
+    )
+    if known.is_skipped:
+        return dataclasses.replace(known, swarm_error="required machines are stopped")
 
-    async def take_survey() -> site_probes.Survey | None:
-        return await site_probes.take_survey(stack, plan) if plan else None
-
-    async def collect(hosts: Hosts) -> Observation:
-        # These run concurrently, so that their timeouts do not add up during an outage.
-        observation, answers, survey, jump_failure = await asyncio.gather(
-            _inspect_cluster(hosts, known, logins),
-            endpoints.probe_all(known.urls),
-            take_survey(),
-            _ask_jump_host(hosts, known.jump_name),
-        )
-        logs = dict(observation.logs)
-        if survey and observation.swarm and site_checks.needs_logs(survey):
-            logs |= await _search_site_logs(hosts, observation.swarm.manager)
-        return dataclasses.replace(
-            observation,
-            answers=answers,
-            sites=survey,
-            logs=logs,
-            jump_responds=jump_failure is not None,
-            jump_failure=jump_failure or "",
-            resources=resources,
-            now=time.time(),
-        )
-
-    return collect
-
-
-async def _inspect_cluster(
-    hosts: Hosts,
-    known: Observation,
-    logins: Sequence[Mapping[str, str]],
-) -> Observation:
-    """Add the hosts' reports and the swarm to an observation, waiting once for each lost host."""
     names = [host.name for host in known.hosts]
-    absent = await _list_unreachable(hosts, names, known.stopped)
-    connected = set(names) - {host.name for host in absent}
+    everyone = [*names, jump] if jump else names
+    # Behind a stopped jump host, each connection would only time out.
+    skipped = everyone if jump in known.stopped else known.stopped
+    failed = await _list_unreachable(hosts, everyone, skipped)
+    lost = {host.name for host in failed}
+    absent = [host for host in failed if host.name != jump]
+    connected = [name for name in names if name not in lost]
 
-    inspected = await _query_engines(hosts, sorted(connected), CONNECT_SECONDS)
+    inspected = await _query_engines(hosts, connected, CONNECT_SECONDS)
     swarm, error = await _query_swarm(hosts, [*inspected, *absent])
     if swarm is None and any(host.error for host in inspected):
         # The managers may still be looking for each other.
-        inspected = await _query_engines(hosts, sorted(connected))
+        inspected = await _query_engines(hosts, connected)
         swarm, error = await _query_swarm(hosts, [*inspected, *absent])
 
-    reported = await collect_reports(hosts, inspected, known.desired.published_ports)
-    everyone = sorted([*reported, *absent], key=lambda host: host.name)
-    observation = dataclasses.replace(
-        known, hosts=everyone, swarm=swarm, swarm_error=error
+    # A report shows that only the engine has failed, and not the whole host.
+    failing = await collect_reports(hosts, [one for one in inspected if one.error], ())
+    deleted = []
+    # If Azure does not say, no machine is assumed deleted.
+    with contextlib.suppress(kit.ResourceError):
+        if suspects := lost.intersection(known.machines):
+            deleted = await outage.list_deleted(stack, sorted(suspects))
+    return dataclasses.replace(
+        known,
+        hosts=_merge([*inspected, *absent], failing),
+        swarm=swarm,
+        swarm_error=error,
+        jump_responds=bool(jump) and jump not in lost,
+        deleted=deleted,
+        now=time.time(),
     )
-    if swarm is None:
-        return observation
 
+
+async def add_details(stack: Stack, hosts: Hosts, known: Observation) -> Observation:
+    """Add the hosts' reports, the logs, the volumes and the registry logins to an observation."""
+    working = [host for host in known.hosts if host.info]
+    reported, setup = await asyncio.gather(
+        collect_reports(hosts, working, known.desired.published_ports),
+        _ask_jump_host(hosts, known),
+    )
+    known = dataclasses.replace(
+        known, hosts=_merge(known.hosts, reported), jump_setup=setup
+    )
+    if (swarm := known.swarm) is None:
+        return known
+
+    logins = state.list_registry_logins(stack.export)
     logs, volumes, refused_logins = await asyncio.gather(
-        read_logs(hosts, swarm.manager, _list_failed_tasks(known.desired, swarm)),
-        _read_volumes(hosts, inspected, swarm),
+        read_logs(hosts, swarm.manager, _list_failed_tasks(known, swarm)),
+        _read_volumes(hosts, working, swarm),
         _list_refused_logins(hosts, swarm.manager, logins),
     )
+    if known.sites and site_checks.needs_logs(known.sites):
+        logs |= await _search_site_logs(hosts, swarm.manager)
     return dataclasses.replace(
-        observation, logs=logs, volumes=volumes, refused_logins=refused_logins
+        known, logs=logs, volumes=volumes, refused_logins=refused_logins
     )
+
+
+async def update_swarm(hosts: Hosts, known: Observation) -> Observation:
+    """Read an observation's swarm again. Raise `ResourceError` if its manager fails."""
+    swarm = known.swarm and await read_swarm(hosts, known.swarm.manager)
+    return dataclasses.replace(known, swarm=swarm, now=time.time())
+
+
+def _merge(known: Sequence[Host], newer: Sequence[Host]) -> list[Host]:
+    by_name = {host.name: host for host in [*known, *newer]}
+    return [by_name[name] for name in sorted(by_name)]
 
 
 async def _list_unreachable(
@@ -266,13 +256,15 @@ async def _list_unreachable(
     return [host for host in await asyncio.gather(*map(connect, names)) if host.error]
 
 
-def _list_failed_tasks(desired: state.DesiredSwarm, swarm: Swarm) -> list[str]:
+def _list_failed_tasks(observation: Observation, swarm: Swarm) -> list[str]:
     """List the IDs of the tasks whose logs may explain a restart loop or a failed job."""
     tasks = []
     # The latest task may have ended before it logged anything, so read the one before it too.
-    for ended in list(swarm.list_restart_loops(time.time()).values())[:_LOGGED_LOOPS]:
+    for ended in list(swarm.list_restart_loops(observation.now).values())[
+        :_LOGGED_LOOPS
+    ]:
         tasks += ended[:2]
-    for name in failed_releases.list_jobs(desired, swarm):
+    for name in failed_releases.list_jobs(observation.desired, swarm):
         tasks += swarm.list_tasks(name)[:1]
     for job in jobs.list_jobs(swarm):
         if job.last_run and job.last_run.failure:
@@ -280,16 +272,13 @@ def _list_failed_tasks(desired: state.DesiredSwarm, swarm: Swarm) -> list[str]:
     return [task["ID"] for task in tasks]
 
 
-async def _ask_jump_host(hosts: Hosts, name: str) -> str | None:
-    """Return the jump host's cloud-init error or "", or None if no jump host responds."""
-    if not name:
-        return None
-    try:
-        # This is the only command that the jump host allows.
-        output = await hosts.run(name, host_ready.CLOUD_INIT, seconds=_REPORT_SECONDS)
-    except HostUnreachable:
-        return None
-    return host_ready.find_failure(name, output)
+async def _ask_jump_host(hosts: Hosts, known: Observation) -> str:
+    """Return the status of cloud-init, which is the only command that the jump host allows."""
+    with contextlib.suppress(HostUnreachable):
+        if known.jump_responds:
+            command = host_ready.CLOUD_INIT
+            return await hosts.run(known.jump_name, command, seconds=_REPORT_SECONDS)
+    return ""
 
 
 async def _measure_copies(
@@ -315,32 +304,6 @@ async def _measure_copies(
         return {}
     sizes = sorted(_COPY.findall(output))
     return {name: int(size) if size else None for name, size in sizes}
-
-
-def _list_deleted(stack: Stack, observation: Observation) -> list[str]:
-    """List the unreachable machines that Azure reports as deleted."""
-    reachable = [*observation.reports, *observation.stopped]
-    if observation.jump_responds:
-        reachable.append(observation.jump_name)
-    suspects = {observation.jump_name, *(host.name for host in observation.hosts)}
-    names = sorted(suspects.intersection(observation.machines).difference(reachable))
-    ids = state.list_machines(stack.export)
-    version = catalogue.TYPES[catalogue.MACHINE].api_version
-    deleted = []
-
-    async def ask(azure: resource_manager.ResourceManager, name: str) -> None:
-        # If Azure does not say, the machine is not assumed deleted.
-        with contextlib.suppress(kit.ResourceError):
-            request = azure.send("GET", ids[name], version=version)
-            if await resource_manager.ignore_gone(request) is None:
-                deleted.append(name)
-
-    async def ask_all() -> None:
-        async with stack.cloud.open_manager() as azure:
-            await asyncio.gather(*(ask(azure, name) for name in names))
-
-    operate.run(ask_all())
-    return sorted(deleted)
 
 
 async def _query_engines(
@@ -391,7 +354,10 @@ async def read_swarm(hosts: Hosts, manager: str) -> Swarm:
     guests = {each["ID"] for each in services if labels & Service(each).labels.keys()}
     services = [service for service in services if service["ID"] not in guests]
     tasks = [task for task in tasks if task["ServiceID"] not in guests]
-    return Swarm(manager, nodes or (), services, tasks, time.time())
+    listed = await swarm_list.read(SwarmClient(hosts, [manager]))
+    return Swarm(
+        manager, nodes or (), services, tasks, time.time(), release_list=listed
+    )
 
 
 async def _query_swarm(
@@ -408,7 +374,7 @@ async def _query_swarm(
     ]
     errors: dict[str, str] = {}
 
-    async def probe(_waiter: waiting.Waiter) -> Swarm | None:
+    async def ask(_waiter: waiting.Waiter) -> Swarm | None:
         for name in managers:
             try:
                 return await read_swarm(hosts, name)
@@ -419,7 +385,7 @@ async def _query_swarm(
     if managers:
         with contextlib.suppress(waiting.DeadlineReached):
             what = "a manager that responds"
-            swarm = await waiting.wait_for(what, probe, seconds=_ELECTION_SECONDS)
+            swarm = await waiting.wait_for(what, ask, seconds=_ELECTION_SECONDS)
             return await _add_anonymous_volumes(hosts, swarm, inspected), ""
 
     reasons = [f"{name}: {error}" for name, error in errors.items()]

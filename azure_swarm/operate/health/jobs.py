@@ -106,8 +106,10 @@ def _find_last_run(tasks: Sequence[Plain], nodes: Sequence[Plain]) -> Run | None
     return Run(Result.SUCCEEDED, started, ended)
 
 
-def examine(observation: Observation, swarm: Swarm) -> list[Finding]:
+def check_runs(observation: Observation) -> list[Finding]:
     """Find jobs whose last run has failed, or whose next run is overdue."""
+    if (swarm := observation.swarm) is None:
+        return []
     commands = observation.commands
     findings = []
     for job in list_jobs(swarm):

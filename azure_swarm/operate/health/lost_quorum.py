@@ -12,7 +12,7 @@ _LOST = "The swarm has lost its quorum."
 _START_ANEW = (
     "abandon this swarm, because a manager with autolock cannot continue alone. "
     "Running 'up' creates a new swarm with the same services and volumes, but without "
-    "any objects that were created manually."
+    "any objects that were created manually. Check out the deployed commit first."
 )
 
 
@@ -56,10 +56,10 @@ def explain_lost_quorum(
     if lost or not expired:
         others = " or ".join(lost) or "the others"
         why += f" Bring {others} back. If they are permanently lost,"
-        steps = "run 'refresh' and 'up'"
+        steps = f"run '{commands.recreate}'"
     else:
         why += " To recover,"
-        steps = "up"
+        steps = f"run '{commands.repair}'"
 
     if observation.autolock:
         # A worker that stays in the old swarm would prevent the start of a new swarm.

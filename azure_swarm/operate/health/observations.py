@@ -1,4 +1,4 @@
-"""Data classes for the observed state of hosts, swarm and endpoints in `status` and `doctor`.
+"""Data classes for the observed state of hosts, swarm and endpoints.
 
 This module does no I/O. `list_drift` compares the live swarm with Pulumi's state. Docker objects
 keep their Engine API format (https://docs.docker.com/engine/api/v1.41/).
@@ -7,6 +7,7 @@ keep their Engine API format (https://docs.docker.com/engine/api/v1.41/).
 import collections
 import dataclasses
 import datetime
+import statistics
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
@@ -25,6 +26,7 @@ from azure_swarm.engine_api import (
 from azure_swarm.engine_api.nodes import has_expired, read_hostname, read_node
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import endpoints, site_probes
+from azure_swarm.operate.releases import live_releases, surveys
 from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.membership import quorum
 from azure_swarm.providers.swarm.services import restart_stopped
@@ -33,11 +35,13 @@ from azure_swarm.providers.swarm.volumes import anonymous_volumes
 Plain = Mapping[str, Any]
 
 NOTHING = "nothing"
-# A slot with this many failures is in a restart loop, unless its newest task is stable.
+# A slot is in a restart loop after this many failures, or after one soon after a task's start.
 _LOOP_FAILURES = 3
+_START_SECONDS = 30.0
+# A task that has lived this long was not part of a loop.
+_LONG_LIFE_SECONDS = 3600.0
+# A loop ends when a task has run twice as long as its predecessors, or at most this long.
 _STABLE_SECONDS = 300.0
-# Part of the error of a task that starts before its engine has rejoined the swarm.
-_BOOTING = "swarm is not active"
 # An exit with code 0 counts towards a restart loop only if it is this recent. Less frequent exits
 # are intentional, for example with a restart delay of an hour.
 _LOOP_SECONDS = 120.0
@@ -130,6 +134,15 @@ class Swarm:
     """The anonymous volumes of the running tasks, if their hosts have been asked."""
     unchecked_hosts: Sequence[str] = ()
     """The hosts that were asked for their anonymous volumes, but did not respond."""
+    release_list: Plain = dataclasses.field(default_factory=dict)
+    """The swarm's own list of releases, which has the history of older stacks."""
+
+    @property
+    def survey(self) -> surveys.Survey:
+        """Return the part of the snapshot that the release record is compared with."""
+        services = {Service(service).name: service for service in self.services}
+        tasks = {name: self.list_tasks(name) for name in services}
+        return surveys.Survey(self.release_list, services, tasks)
 
     def complete_mounts(self, spec: Plain) -> Plain:
         """Return a copy of a service's spec with the volumes that its image has added."""
@@ -227,16 +240,30 @@ def _list_loop(spec: Plain, tasks: Sequence[Plain], now: float) -> list[Plain]:
     for task in tasks:
         state = task["Status"]["State"]
         if state in rollout_status.FAILED_STATES:
+            if _get_lifetime(task) > _LONG_LIFE_SECONDS:
+                break
             ended.append(task)
-        elif state == "complete" and Service(spec).may_end:
-            # Failures before a successful run no longer count.
+        elif state == "shutdown" or (state == "complete" and Service(spec).may_end):
+            # Failures before a successful run, or before a planned stop, no longer count.
             break
         elif state == "complete" and _get_age(task, now) < _LOOP_SECONDS:
             ended.append(task)
 
-    if len(ended) < _LOOP_FAILURES or _is_stable(tasks[0], ended, now):
+    wanted = [task for task in tasks if task["DesiredState"] in ("running", "ready")]
+    current = (wanted or tasks)[0]
+    is_running = current["Status"]["State"] == "running"
+    if wanted:
+        # The failures of another version say nothing about this task.
+        ended = [task for task in ended if task["Spec"] == current["Spec"]]
+    if not ended:
         return []
-    return ended
+
+    lifetime = statistics.median_low(map(_get_lifetime, ended))
+    if is_running and _get_age(current, now) > min(2 * lifetime, _STABLE_SECONDS):
+        return []
+    is_retried = wanted and ended[0]["Status"]["State"] != "complete"
+    is_early = is_retried and lifetime < _START_SECONDS
+    return ended if is_early or len(ended) >= _LOOP_FAILURES else []
 
 
 def _get_timestamp(task: Plain) -> str:
@@ -251,22 +278,10 @@ def _get_age(task: Plain, now: float) -> float:
         return 0
 
 
-def _is_stable(newest: Plain, ended: Sequence[Plain], now: float) -> bool:
-    """True if a replica slot has recovered from a restart loop.
-
-    Its newest task must be running, either for over five minutes or with a spec that has failed
-    too rarely for a loop. Failures on a host that was still booting do not count.
-    """
-    if newest["Status"]["State"] != "running":
-        return False
-    if _get_age(newest, now) > _STABLE_SECONDS:
-        return True
-    own = [
-        task
-        for task in ended
-        if task["Spec"] == newest["Spec"] and _BOOTING not in Task(task).error
-    ]
-    return len(own) < _LOOP_FAILURES
+def _get_lifetime(task: Plain) -> float:
+    """Return the seconds from a task's creation to its end."""
+    created = datetime.datetime.fromisoformat(task["CreatedAt"])
+    return -_get_age(task, created.timestamp())
 
 
 @dataclasses.dataclass(frozen=True)
@@ -297,7 +312,7 @@ class LastBackup:
 
 @dataclasses.dataclass(frozen=True)
 class Observation:
-    """Everything that `doctor` examines."""
+    """A snapshot of a stack. inspection.py says which depth provides which facts."""
 
     commands: hints.Hints
     desired: state.DesiredSwarm
@@ -308,6 +323,11 @@ class Observation:
     urls: Mapping[str, str] = dataclasses.field(default_factory=dict)
     answers: Mapping[str, endpoints.Answer] = dataclasses.field(default_factory=dict)
     sites: site_probes.Survey | None = None
+    releases: live_releases.LiveReleases = dataclasses.field(
+        default_factory=live_releases.LiveReleases
+    )
+    is_updating: bool = False
+    """Whether the state shows an update that is running or was interrupted."""
     logs: Mapping[str, Sequence[str]] = dataclasses.field(default_factory=dict)
     """Recent log lines, keyed by task ID or by the name of the proxy or certificate service."""
     volumes: Mapping[str, Sequence[Plain]] = dataclasses.field(default_factory=dict)
@@ -319,8 +339,8 @@ class Observation:
     jump_name: str = ""
     jump_responds: bool = False
     """Whether the jump host accepts SSH connections."""
-    jump_failure: str = ""
-    """The error from the jump host's cloud-init setup, if it failed."""
+    jump_setup: str = ""
+    """The status that cloud-init reports on the jump host."""
     lost_nodes: Sequence[str] = ()
     """The nodes that are listed in the stack's outputs but missing from Pulumi's state."""
     autolock: bool = False
@@ -391,6 +411,11 @@ class Observation:
         return [host.name for host in self.hosts if has_expired(host.membership)]
 
     @property
+    def reachable(self) -> list[str]:
+        """List the hosts that have responded over SSH."""
+        return [host.name for host in self.hosts if host.info or host.report]
+
+    @property
     def reports(self) -> dict[str, HostReport]:
         """Return the available health reports, by host name."""
         return {
@@ -411,9 +436,18 @@ class Observation:
 class Drift:
     """A difference between Pulumi's state (`recorded`) and the live swarm (`found`)."""
 
-    what: str
+    kind: str
+    """Either "node" or "service"."""
+    name: str
     recorded: str
     found: str
+    path: str = ""
+    """The property that differs; empty if the object is missing on one side."""
+
+    @property
+    def what(self) -> str:
+        """The object and its property, such as "node worker-0 availability"."""
+        return f"{self.kind} {self.name} {self.path}".rstrip()
 
     def __str__(self) -> str:
         return f"{self.what}: expected {self.recorded}, found {self.found}"
@@ -436,11 +470,11 @@ def _compare_nodes(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
     for host, inputs in desired.nodes.items():
         if host not in nodes:
             role = str(inputs["role"])
-            drift.append(Drift(f"node {host}", recorded=role, found=NOTHING))
+            drift.append(Drift("node", host, recorded=role, found=NOTHING))
     for host, node in nodes.items():
         if host not in desired.nodes:
             role = node["Spec"]["Role"]
-            drift.append(Drift(f"node {host}", recorded=NOTHING, found=role))
+            drift.append(Drift("node", host, recorded=NOTHING, found=role))
 
     for host, node in nodes.items():
         if host not in desired.nodes:
@@ -458,8 +492,7 @@ def _compare_nodes(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
         }
         for key in recorded:
             if recorded[key] != found[key]:
-                what = f"node {host} {key}"
-                drift.append(Drift(what, recorded[key], found[key]))
+                drift.append(Drift("node", host, recorded[key], found[key], key))
     return drift
 
 
@@ -474,11 +507,11 @@ def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
     drift = []
     for name, spec in desired.services.items():
         if name not in running:
-            drift.append(Drift(f"service {name}", "a service", NOTHING))
+            drift.append(Drift("service", name, "a service", NOTHING))
             continue
 
-        # check_failures reports these.
-        if automation.is_ended(running[name]):
+        # A failed update has changed these, not a person.
+        if name in desired.incomplete or automation.is_ended(running[name]):
             continue
 
         spec = comparison.defer_keepalive(spec, running[name])
@@ -511,11 +544,11 @@ def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
             names_network = external and ".Networks" in path
             is_reference = names_network or expected.startswith(("config:", "secret:"))
             if before.get(path) != after.get(path) and not is_reference:
-                drift.append(Drift(f"service {name} {path}", expected, found))
+                drift.append(Drift("service", name, expected, found, path))
 
     for name in running:
         if name not in desired.services:
-            drift.append(Drift(f"service {name}", NOTHING, "a service"))
+            drift.append(Drift("service", name, NOTHING, "a service"))
     return drift
 
 

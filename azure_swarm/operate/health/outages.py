@@ -3,17 +3,48 @@
 from collections.abc import Sequence
 
 from azure_swarm import wording
+from azure_swarm.boot import host_names
+from azure_swarm.engine_api import constraints
+from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.operate.health import causes, swarm_checks
 from azure_swarm.operate.health.observations import Host, Observation
+from azure_swarm.operate.hosts.outage import Condition, Survey
 from azure_swarm.operate.messages import Finding
 from azure_swarm.operate.stack import storage_state
 
-_READ_ERRORS = "sudo journalctl --priority err --lines 20 --no-pager"
 _BLOCKED = (
     "A blocked connection is more likely than the loss of every machine, so the swarm "
     "may be fine. Check that operatorNetworks contains this machine's IP address, and "
     "that your VPN and the jump host are up."
 )
+
+
+def make_survey(observation: Observation) -> Survey:
+    """Say which hosts are down, and why. `recover` decides its restarts by this."""
+    jump = observation.jump_name
+    down = dict.fromkeys(observation.stopped, Condition.STOPPED)
+    started = [host for host in observation.hosts if host.name not in down]
+    suspects = [host.name for host in started if host.error and not host.info]
+    if jump and not observation.jump_responds and not observation.is_skipped:
+        down.setdefault(jump, Condition.UNREACHABLE)
+
+    # Without a jump host, the fault may be in the operator's own network.
+    is_cut_off = jump in down if jump else 0 < len(suspects) == len(started)
+    for name in () if jump in down else suspects:
+        may_serve = is_cut_off or _is_heard(observation, name)
+        down[name] = Condition.UNCERTAIN if may_serve else Condition.UNREACHABLE
+    for name in [*down, *suspects]:
+        if name in observation.deleted or name not in observation.machines:
+            down[name] = Condition.DELETED
+    return Survey(dict(sorted(down.items())), is_cut_off)
+
+
+def _is_heard(observation: Observation, host: str) -> bool:
+    """True if the managers still hear from a host. Without a quorum, nobody does."""
+    return observation.swarm is not None and any(
+        constraints.is_ready(node) and host_names.matches(read_hostname(node), host)
+        for node in observation.swarm.nodes
+    )
 
 
 def explain_stopped(observation: Observation) -> Finding:
@@ -38,11 +69,18 @@ def explain_stopped(observation: Observation) -> Finding:
 def explain_unreachable(observation: Observation, hosts: Sequence[Host]) -> Finding:
     """Return one finding for the unreachable hosts that Azure can restart."""
     names = [host.name for host in hosts]
+    why = "This command restarts an unreachable host through Azure."
+    command = observation.commands.make("recover")
+    if all(_is_heard(observation, name) for name in names):
+        why = (
+            f"The managers still hear from {names[0]}, so it may still serve. "
+            "This command restarts it anyway."
+        )
+        command = observation.commands.make("recover", HOST=names[0])
     return Finding(
         f"{_name_subject('Host', names)} unreachable.",
-        f"{hosts[0].error} This command restarts an unreachable host through Azure."
-        f"{_describe_recovery(observation, names)}",
-        observation.commands.make("recover"),
+        f"{hosts[0].error} {why}{_describe_recovery(observation, names)}",
+        command,
         explains=_list_effects(observation, names),
     )
 
@@ -57,12 +95,9 @@ def explain_lost(observation: Observation, host: Host) -> Finding:
     )
 
 
-def explain_partial_response(observation: Observation, host: Host) -> Finding:
-    """Explain a reachable host whose engine or health report has failed."""
+def explain_failed_engine(observation: Observation, host: Host) -> Finding:
+    """Explain a reachable host whose engine has failed."""
     commands = observation.commands
-    if host.info:
-        command = commands.on(host.name, _READ_ERRORS)
-        return Finding(f"Host {host.name} could not be checked.", host.error, command)
     return Finding(
         f"The engine of host {host.name} does not respond.",
         host.error,
@@ -77,9 +112,7 @@ def explain_deleted(observation: Observation) -> Finding:
     commands = observation.commands
     what = f"{_name_subject('Machine', names)} deleted."
     why = "'refresh' removes a deleted machine from the state, and 'up' creates a new one."
-    # An outage must not release the code of the checkout.
-    up = commands.make("up", KEEP_IMAGES=True)
-    command = f"{commands.make('refresh')} && {up}"
+    command = commands.recreate
     explains = causes.list_host_effects(observation, names)
 
     if observation.swarm is None:
@@ -88,8 +121,8 @@ def explain_deleted(observation: Observation) -> Finding:
             # The swarm is gone, so no service has an image that `up` could keep.
             why += (
                 " No manager is left, so this deploys the checkout to a new swarm. Check "
-                "out the deployed commit first. Workers must leave the old swarm with "
-                "'docker swarm leave'."
+                f"out the commit that '{commands.make('releases')}' shows first. Workers "
+                "must leave the old swarm with 'docker swarm leave'."
             )
             command = f"{commands.make('refresh', FORCE=True)} && {commands.make('up')}"
     elif observation.storage_host in names:
@@ -110,8 +143,8 @@ def explain_blocked(observation: Observation) -> Finding:
     if observation.jump_name in observation.restartable:
         why = (
             f"{error} First check your VPN, and that {wording.spell('operatorNetworks')} "
-            "contains this machine's IP address. Otherwise, this command restarts the jump host "
-            "through Azure."
+            f"contains this machine's IP address, or use {commands.option('ADMIT')}. "
+            "Otherwise, this command restarts the jump host through Azure."
         )
         what = f"The jump host {observation.jump_name} is unreachable."
         return Finding(what, why, commands.make("recover"), explains=explains)
@@ -153,7 +186,7 @@ def _restores_quorum(observation: Observation, names: Sequence[str]) -> bool:
     managers = observation.desired.managers
     if observation.swarm or {observation.jump_name, *managers}.isdisjoint(names):
         return False
-    available = {*observation.stopped, *observation.restartable, *observation.reports}
+    available = {*observation.stopped, *observation.restartable, *observation.reachable}
     available -= set(observation.expired)
     return 2 * len(available.intersection(managers)) > len(managers)
 

@@ -1,4 +1,4 @@
-"""The `doctor` checks for published ports and their URLs. They do no I/O."""
+"""The checks for published ports and their URLs. They do no I/O."""
 
 from azure_swarm.engine_api import Service, Task, views
 from azure_swarm.operate.health import causes, site_probes, swarm_checks
@@ -142,7 +142,7 @@ def check_answers(observation: Observation) -> list[Finding]:
         Finding(
             f"{observation.urls[name]} ({name}) does not respond: {answer.text}.",
             "The load balancer uses only hosts whose readiness probe reports 'ready'.",
-            observation.commands.make("status"),
+            observation.commands.make("logs", SERVICE=name.partition(":")[0]),
             about=[causes.url(name), causes.health(name.partition(":")[0])],
         )
         for name, answer in observation.answers.items()

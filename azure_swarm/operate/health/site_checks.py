@@ -1,4 +1,4 @@
-"""Interprets the results of site probes for `up`, `status` and `doctor`, without I/O."""
+"""Interprets the results of site probes, without I/O."""
 
 import contextlib
 import json
@@ -24,8 +24,8 @@ _RATE_LIMITED = "urn:ietf:params:acme:error:rateLimited"
 def list_missing(survey: Survey) -> list[str]:
     """Describe the routes, certificates and responses that `up` must still wait for.
 
-    Hostnames whose DNS records do not point to the load balancer are skipped, because waiting would
-    not help them.
+    A hostname whose DNS records do not point to the load balancer cannot get a certificate, so
+    waiting for one would not help.
     """
     missing = []
     if survey.error:
@@ -34,14 +34,23 @@ def list_missing(survey: Survey) -> list[str]:
         missing.append("the proxies to load the routes")
 
     for site in survey.plan.sites:
-        if not _leads_here(survey, site.name):
-            continue
-        if site.needs_certificate and not _is_certified(survey, site.name):
+        if _awaits_certificate(survey, site):
             missing.append(f"the certificate of {site.name}")
         elif not survey.answers[site.url].succeeded:
             result = survey.answers[site.url].text
             missing.append(f"a successful response from {site.url} (got {result})")
     return list(dict.fromkeys(missing))
+
+
+def is_set_up(survey: Survey) -> bool:
+    """True if the proxies respond, and have their routes and certificates."""
+    is_waiting = any(_awaits_certificate(survey, site) for site in survey.plan.sites)
+    return not survey.error and _has_routes(survey) and not is_waiting
+
+
+def _awaits_certificate(survey: Survey, site: Site) -> bool:
+    is_due = site.needs_certificate and _leads_here(survey, site.name)
+    return is_due and not _is_certified(survey, site.name)
 
 
 def _has_routes(survey: Survey) -> bool:
@@ -122,10 +131,6 @@ def make_text(survey: Survey) -> str:
     elif not _has_routes(survey):
         parts.append("A proxy does not have the routes of the last deployment.")
 
-    if survey.authority:
-        commands = [_make_curl_command(survey, site) for site in survey.plan.sites]
-        parts.append("\n".join(commands))
-
     records = [
         [f"{name}.", "A", survey.plan.address, ", ".join(addresses) or "nothing"]
         for name, addresses in survey.addresses.items()
@@ -139,6 +144,12 @@ def make_text(survey: Survey) -> str:
             f"{table}"
         )
     return "\n\n".join(parts)
+
+
+def make_curl_commands(survey: Survey) -> str:
+    """Return the commands that request the sites of the sandbox, which has no DNS."""
+    sites = survey.plan.sites if survey.authority else ()
+    return "\n".join(_make_curl_command(survey, site) for site in sites)
 
 
 def _make_curl_command(survey: Survey, site: Site) -> str:
@@ -167,27 +178,25 @@ def needs_logs(survey: Survey) -> bool:
     )
 
 
-def check_routes(observation: Observation) -> list[Finding]:
-    """Report reverse proxies that do not respond or have not loaded the expected routes."""
+def check_proxies(observation: Observation) -> list[Finding]:
+    """Report reverse proxies that do not respond."""
     survey = observation.sites
-    commands = observation.commands
-    if survey is None:
+    if survey is None or not survey.error:
         return []
+    what = f"The proxies at {survey.plan.address} do not respond: {survey.error}."
+    why = (
+        "The load balancer uses only proxies that have received their routes from "
+        f"{CERTIFICATES}."
+    )
+    about = [causes.health(PROXY), causes.url(f"{PROXY}:80")]
+    return [_make_proxy_finding(observation, what, why, about)]
 
-    failures = _read_entries(observation.logs.get(PROXY, ()), "time")
-    errors = [entry["error"] for entry in failures if "error" in entry]
-    lines = [_quote(f"{PROXY}: {error}") for error in errors[-1:]]
-    if survey.error:
-        what = f"The proxies at {survey.plan.address} do not respond: {survey.error}."
-        why = (
-            "The load balancer uses only proxies that have received their routes from "
-            f"{CERTIFICATES}."
-        )
-        about = [causes.health(PROXY), causes.url(f"{PROXY}:80")]
-        return [Finding(what, why, commands.make("status"), tuple(lines), about)]
-    if _has_routes(survey):
+
+def check_routes(observation: Observation) -> list[Finding]:
+    """Report reverse proxies that have not loaded the expected routes."""
+    survey = observation.sites
+    if survey is None or observation.is_updating or _has_routes(survey):
         return []
-
     why = (
         "Proxies keep their old routes if Traefik rejects the new routes. In that "
         "case, fix the label that its error names. They also keep the old routes while "
@@ -195,11 +204,32 @@ def check_routes(observation: Observation) -> list[Finding]:
     )
     what = "A proxy does not have the routes of the last deployment."
     about = [causes.health(CERTIFICATES)]
-    return [Finding(what, why, commands.make("status"), tuple(lines), about)]
+    return [_make_proxy_finding(observation, what, why, about)]
+
+
+def _make_proxy_finding(
+    observation: Observation, what: str, why: str, about: Sequence[str]
+) -> Finding:
+    """Return a finding that quotes the proxies' last error."""
+    failures = _read_entries(observation.logs.get(PROXY, ()), "time")
+    errors = [entry["error"] for entry in failures if "error" in entry]
+    lines = tuple(_quote(f"{PROXY}: {error}") for error in errors[-1:])
+    command = observation.commands.make("logs", SERVICE=PROXY)
+    return Finding(what, why, command, lines, about)
+
+
+def check_certificates(observation: Observation) -> list[Finding]:
+    """Report hostnames that point to the stack, but have no valid certificate."""
+    return _check_names(observation, awaited=True)
 
 
 def check_names(observation: Observation) -> list[Finding]:
-    """Report wrong DNS records, and certificates that are missing, expired or overdue for renewal.
+    """Report wrong DNS records, and certificates that are overdue for renewal."""
+    return _check_names(observation, awaited=False)
+
+
+def _check_names(observation: Observation, *, awaited: bool) -> list[Finding]:
+    """Check the hostnames whose certificate is awaited, or the other hostnames.
 
     A hostname with a valid certificate is allowed to resolve to another IP address, because a CDN
     may be in front of the proxies.
@@ -210,11 +240,14 @@ def check_names(observation: Observation) -> list[Finding]:
     restart = observation.commands.make("restart", SERVICE=CERTIFICATES)
     refusals = _read_refusals(observation)
     https_names = {site.name for site in survey.plan.sites if site.is_https}
+    waiting = {
+        site.name for site in survey.plan.sites if _awaits_certificate(survey, site)
+    }
 
     findings = []
     for name in sorted({site.name for site in survey.plan.sites}):
         problem = _find_certificate_problem(survey, name)
-        if name in https_names and not problem:
+        if (name in waiting) != awaited or (name in https_names and not problem):
             continue
 
         lines = (_quote(refusals[name]),) if name in refusals else ()

@@ -21,16 +21,24 @@ from azure_swarm.operate.health import (
     failed_releases,
     jobs,
     observations,
+    replica_checks,
     site_checks,
     site_probes,
-    volume_checks,
+    verdicts,
 )
 from azure_swarm.operate.health.observations import Observation, Swarm, list_drift
 from azure_swarm.operate.stack import pulumi_cli, state
 
 _NONE = "-"
 _LONGEST_ERROR = 60
-_MOST_NAMES = 5
+_HEADS = {"home": "LOCATION"}
+# On a terminal, the tables omit these columns to fit into 80 characters.
+_DETAILS = {
+    "nodes": ("engine", "address"),
+    "services": ("image", "since", "digest"),
+    "tasks": ("digest", "since"),
+    "mounts": ("data", "backup", "reason"),
+}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -74,8 +82,8 @@ def make_changes(changes: Sequence[pulumi_cli.Change]) -> str:
     rows = [
         [
             row["change"],
-            join_names(row["hosts"]),
-            join_names(row["services"]),
+            messages.join_names(row["hosts"]),
+            messages.join_names(row["services"]),
             str(row["others"]),
         ]
         for row in list_changes(changes)
@@ -111,82 +119,70 @@ def _list_names(urns: Sequence[str], kind: str) -> list[str]:
     return sorted(state.get_name(urn) for urn in urns if f":{kind}::" in urn)
 
 
-def join_names(names: Sequence[str]) -> str:
-    """Join the first few names with commas, and summarize the rest as "N more"."""
-    shown = list(names[:_MOST_NAMES])
-    if len(names) > _MOST_NAMES:
-        shown.append(f"{len(names) - _MOST_NAMES} more")
-    return ", ".join(shown) or _NONE
-
-
-def make_text(status: Status, observation: Observation) -> str:
-    """Return the text that `status` prints."""
+def make_text(status: Status, observation: Observation, *, brief: bool = False) -> str:
+    """Return the tables of `status`. `brief` omits details, and the tasks of healthy services."""
     desired = observation.desired
-    swarm = observation.swarm
-    error = observation.swarm_error
     parts = []
-    if swarm:
-        differences = map(str, list_drift(desired, swarm))
-        drift = "\n        ".join(differences) or "none"
-        for rows in _list_rows(status, swarm).values():
-            parts.append(_tabulate(rows))
+    if swarm := observation.swarm:
+        tables = _list_rows(status, swarm)
+        if brief:
+            failing = replica_checks.list_failing(observation, swarm)
+            tasks = [task for task in swarm.tasks if task["ServiceID"] in failing]
+            tables["tasks"] = _list_tasks(dataclasses.replace(swarm, tasks=tasks))
+        for name, rows in tables.items():
+            parts.append(_tabulate(rows, _DETAILS[name] if brief else ()))
         parts.append(_tabulate_jobs(swarm))
-        parts.append(f"QUORUM  {swarm.quorum}")
-        parts.append(f"DRIFT   {drift}")
-        if status.backup and (desired.is_protected or desired.backups):
-            parts.append(f"BACKUP  {status.backup}")
+        facts = {
+            "QUORUM": str(swarm.quorum),
+            "DRIFT": "\n".join(map(str, list_drift(desired, swarm))) or "none",
+        }
+        if status.backup and (brief or desired.is_protected or desired.backups):
+            facts["BACKUP"] = status.backup
         if hosts := ", ".join(swarm.unchecked_hosts):
-            parts.append(
-                f"MOUNTS  Image volumes were not checked on unreachable hosts: {hosts}"
+            facts["MOUNTS"] = (
+                f"Image volumes were not checked on unreachable hosts: {hosts}"
             )
         if status.hint:
-            parts.append(f"HINT    {status.hint}")
-        if error:
-            parts.append(f"TROUBLE {error}")
+            facts["HINT"] = status.hint
+        parts += [messages.make_row(f"{label:8}", facts[label]) for label in facts]
     else:
-        nodes = [
-            {
-                "node": node["name"],
-                "role": node["role"],
-                "address": node["privateIp"],
-                "zone": node.get("zone") or "",
-            }
-            for node in status.nodes
-        ]
-        services = []
-        for name, reference in status.services.items():
-            image, _, digest = reference.partition("@")
-            services.append(
-                {
-                    "service": name,
-                    "image": image,
-                    "digest": digest,
-                }
-            )
-        if error:
-            parts.append(
-                "No manager responds, so these are the outputs of the last deployment. "
-                f"{error}."
-            )
-        parts += [_tabulate(nodes), _tabulate(services)]
+        parts.append(
+            "No manager responds, so these are the outputs of the last deployment."
+        )
+        parts.append(tabulate_outputs(status, ["image"] if brief else []))
 
-    urls = [
-        {"port": name, "url": url, "answer": observation.answers[name].text}
-        for name, url in status.urls.items()
+    parts.append(tabulate_urls(observation))
+    if observation.sites and not brief:
+        parts.append(site_checks.make_curl_commands(observation.sites))
+    return "\n\n".join(filter(None, parts))
+
+
+def tabulate_outputs(status: Status, omitted: Sequence[str] = ()) -> str:
+    """Format the nodes and images of the last deployment, without the `omitted` columns."""
+    nodes = [
+        {
+            "node": node["name"],
+            "role": node["role"],
+            "address": node["privateIp"],
+            "zone": node.get("zone") or "",
+        }
+        for node in status.nodes
     ]
-    parts.append(_tabulate(urls))
-    if observation.sites:
-        parts.append(site_checks.make_text(observation.sites))
-    problems = {
-        "FAILED": failed_releases.check_releases(observation),
-        "PAUSED": volume_checks.check_waiting(observation),
-    }
-    for title, findings in problems.items():
-        for finding in findings:
-            parts.append(
-                f"{title}  {finding.what} {finding.why}\n        > {finding.command}"
-            )
-    return "\n\n".join(part for part in parts if part)
+    services = []
+    for name, reference in status.services.items():
+        image, _, digest = reference.partition("@")
+        services.append({"service": name, "image": image, "digest": digest})
+    return f"{_tabulate(nodes)}\n\n{_tabulate(services, omitted)}".strip()
+
+
+def tabulate_urls(observation: Observation) -> str:
+    """Format the responses of the published ports and of the sites."""
+    rows = [
+        {"port": name, "url": observation.urls[name], "answer": answer.text}
+        for name, answer in sorted(observation.answers.items())
+    ]
+    sites = site_checks.make_text(observation.sites) if observation.sites else ""
+    return f"{_tabulate(rows)}\n\n{sites}".strip()
 
 
 def make_report(status: Status, observation: Observation) -> dict[str, Any]:
@@ -211,7 +207,10 @@ def make_report(status: Status, observation: Observation) -> dict[str, Any]:
         details = {
             **_list_rows(status, swarm),
             "quorum": quorum,
-            "drift": list(map(dataclasses.asdict, drift)),
+            "drift": [
+                {"what": one.what, "recorded": one.recorded, "found": one.found}
+                for one in drift
+            ],
         }
         if rows := _list_jobs(swarm):
             details["jobs"] = rows
@@ -222,15 +221,16 @@ def make_report(status: Status, observation: Observation) -> dict[str, Any]:
         "sites": site_checks.list_rows(observation.sites) if observation.sites else [],
         "swarm": details,
         "failed": failed_releases.list_names(observation),
-        "trouble": observation.swarm_error,
+        "trouble": verdicts.describe_trouble(observation),
     }
 
 
-def _tabulate(rows: Sequence[Mapping[str, str]]) -> str:
+def _tabulate(rows: Sequence[Mapping[str, str]], omitted: Sequence[str] = ()) -> str:
     """Return rows as a table, with long values shortened."""
     if not rows:
         return ""
 
+    columns = [key for key in rows[0] if key not in omitted]
     lines = []
     for row in rows:
         cells = dict(row)
@@ -238,8 +238,9 @@ def _tabulate(rows: Sequence[Mapping[str, str]]) -> str:
             cells["digest"] = row["digest"][: observations.DIGEST_LENGTH]
         if len(row.get("error", "")) > _LONGEST_ERROR:
             cells["error"] = f"{row['error'][:_LONGEST_ERROR]}..."
-        lines.append([cell or _NONE for cell in cells.values()])
-    return messages.make_table([key.upper() for key in rows[0]], lines)
+        lines.append([cells[key] or _NONE for key in columns])
+    heads = [_HEADS.get(key, key.upper()) for key in columns]
+    return messages.make_table(heads, lines)
 
 
 def _tabulate_jobs(swarm: Swarm) -> str:

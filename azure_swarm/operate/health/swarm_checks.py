@@ -1,9 +1,8 @@
-"""The `doctor` checks for the swarm's state, nodes, services and tasks. They do no I/O."""
+"""The checks for the swarm's state, nodes, services and tasks. They do no I/O."""
 
 import collections
 import dataclasses
 import functools
-import shlex
 from collections.abc import Callable, Sequence
 
 from azure_swarm.engine_api import (
@@ -17,7 +16,7 @@ from azure_swarm.engine_api import (
     rollout_status,
 )
 from azure_swarm.operate import messages
-from azure_swarm.operate.health import causes, failed_releases, jobs, lost_quorum, room
+from azure_swarm.operate.health import causes, failed_releases, lost_quorum, room
 from azure_swarm.operate.health.observations import (
     NOTHING,
     Drift,
@@ -70,7 +69,7 @@ def check_state(observation: Observation) -> list[Finding]:
         "'refresh' removes unreachable nodes from the state. "
         "'up' adopts the nodes that are still running, and recreates the others."
     )
-    return [Finding(what, why, observation.commands.make("up"))]
+    return [Finding(what, why, observation.commands.repair)]
 
 
 def check_locked(observation: Observation) -> list[Finding]:
@@ -116,7 +115,7 @@ def _explain_missing_quorum(observation: Observation) -> Finding:
         return lost_quorum.explain_lost_quorum(observation, alive, expired)
 
     what = f"No manager responds: {observation.swarm_error}."
-    if any(name in managers for name in observation.reports):
+    if any(name in managers for name in observation.reachable):
         why = (
             "A manager responds over SSH, but its Docker engine does not. "
             "It may still be looking for the other managers, so try again."
@@ -150,7 +149,7 @@ def check_expired(observation: Observation, _swarm: Swarm) -> list[Finding]:
         "The host was stopped for too long to rejoin automatically. "
         "'up' joins it to the swarm again."
     )
-    command = observation.commands.make("up")
+    command = observation.commands.repair
     findings = []
     for name in observation.expired:
         finding = Finding(f"The swarm certificate of {name} has expired.", why, command)
@@ -160,7 +159,7 @@ def check_expired(observation: Observation, _swarm: Swarm) -> list[Finding]:
 
 def _get_state(host: Host | None) -> str:
     """Return a host's swarm state (`LocalNodeState`); empty if its Docker engine is unreachable."""
-    if host is None or host.error:
+    if host is None:
         return ""
     return str(host.membership.get("LocalNodeState", ""))
 
@@ -224,7 +223,7 @@ def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
                 "The node is still joining, or its machine failed while it was joining. "
                 "In the second case, 'up' removes the node."
             )
-            command = commands.make("up")
+            command = commands.repair
         elif state == "unknown":
             why = "A leader has just been elected and has not heard from it yet."
             command = commands.make("doctor")
@@ -260,7 +259,7 @@ def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report drift between the live swarm and Pulumi's state, unless another check covers it."""
     commands = observation.commands
     down = [
-        f"node {swarm.name_node(node['ID'])}"
+        swarm.name_node(node["ID"])
         for node in swarm.nodes
         if not constraints.is_ready(node)
     ]
@@ -268,18 +267,16 @@ def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
     changes: dict[tuple[str, str], list[Drift]] = collections.defaultdict(list)
     findings = []
     for drift in list_drift(observation.desired, swarm):
-        # The subject is a node or service name, followed by a property if only that property
-        # differs.
-        kind, _, subject = drift.what.partition(" ")
-        name, has_property, _ = subject.partition(" ")
+        kind = drift.kind
+        name = drift.name
         # check_nodes and check_state report these.
-        if drift.what in down or subject in observation.lost_nodes:
+        if not drift.path and name in (*down, *observation.lost_nodes):
             continue
         # check_constraints and check_waiting report these.
         if constraints.EXCLUSION in drift.found or name in observation.paused:
             continue
 
-        if drift.recorded != NOTHING or has_property:
+        if drift.recorded != NOTHING or drift.path:
             changes[kind, name].append(drift)
             continue
 
@@ -305,7 +302,7 @@ def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
                 "Remove it if nobody needs it."
             )
             command = commands.on(swarm.manager, removal)
-        findings.append(Finding(what, why, command))
+        findings.append(Finding(what, why, command, about=[causes.spec(name)]))
 
     changed = [
         _explain_drift(observation, kind, name, drifts)
@@ -333,10 +330,17 @@ def _explain_drift(
     if all((_STORAGE in one.recorded) != (_STORAGE in one.found) for one in drifts):
         about.append(causes.DISK_MOVE)
     why = (
-        "Someone changed it by hand, or a deployment failed or was interrupted. "
+        "Someone changed it by hand, or an update was interrupted. "
         "'refresh' records the change, and 'up' overwrites it with your checkout."
     )
-    return Finding(what, why, observation.commands.recreate, lines, about)
+    commands = observation.commands
+    command = commands.recreate
+    if kind == "service" and any(
+        not one.path or one.path.endswith(".Image") for one in drifts
+    ):
+        why += " That includes the images, so check out the deployed commit first."
+        command = f"{commands.make('refresh')} && {commands.make('up')}"
+    return Finding(what, why, command, lines, about, explains=about[:1])
 
 
 @_needs_swarm
@@ -395,7 +399,7 @@ def _find_successor(swarm: Swarm, name: str, node_ids: Sequence[str]) -> str:
 
 @_needs_swarm
 def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
-    """Report failed service updates, tasks that swarm no longer restarts, and job run problems.
+    """Report failed service updates, and tasks that swarm no longer restarts.
 
     Swarm also pauses an update when a one-off job exits successfully. That is not a failure.
     """
@@ -403,7 +407,7 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
     looping = {ended[0]["ServiceID"] for ended in loops}
 
     findings = []
-    for service in swarm.services:
+    for service in failed_releases.list_expected(observation):
         result = swarm.judge(service)
         if result.verdict is not rollout_status.Verdict.FAILED:
             continue
@@ -440,7 +444,7 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
         if name in observation.desired.incomplete:
             explains.append(causes.spec(name))
         findings.append(dataclasses.replace(finding, about=about, explains=explains))
-    return findings + jobs.examine(observation, swarm)
+    return findings
 
 
 @_needs_swarm
@@ -448,12 +452,14 @@ def check_one_off_jobs(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report one-off jobs that made the last `up` fail, with their last log lines."""
     findings = []
     for name in failed_releases.list_jobs(observation.desired, swarm):
+        if name in observation.releases.held_jobs:
+            continue
         tasks = swarm.list_tasks(name)
         source, command = find_source(observation, name)
         why = (
             f"It has not succeeded{rollout_status.quote_errors(tasks)}. "
             f"Fix the job{source}. "
-            "The next 'up' runs it again, and then updates the services that wait for it."
+            "The next update runs it again, and then updates the services that wait for it."
         )
         finding = Finding(
             f"The one-off job {name} failed in the last deployment.",
@@ -486,9 +492,11 @@ def _explain_stop(observation: Observation, name: str, task: Plain) -> Finding:
 def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report tasks that are in a restart loop, with their last log lines."""
     findings = []
-    services = swarm.service_names
+    expected = {service["ID"] for service in failed_releases.list_expected(observation)}
     for slot, ended in swarm.list_restart_loops(observation.now).items():
-        name = services[ended[0]["ServiceID"]]
+        if ended[0]["ServiceID"] not in expected:
+            continue
+        name = swarm.service_names[ended[0]["ServiceID"]]
         status = ended[0]["Status"]
         source, command = find_source(observation, name)
         if status["State"] == "complete":
@@ -505,6 +513,9 @@ def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]
                 f"The last task ended with: {_explain_exit(status)} Fix the image, the "
                 f"compose file{source}, or what the service depends on."
             )
+
+        if len(ended) == 1:
+            what = f"Task {slot} has exited soon after its start."
 
         if _began_with_update(swarm.list_tasks(name), ended):
             spec = swarm.specs[name]
@@ -555,9 +566,9 @@ def check_pending_tasks(observation: Observation, swarm: Swarm) -> list[Finding]
         if name in observation.paused:
             continue
         about = [causes.placement(name)]
-        explains = [] if swarm.list_running(name) else [causes.health(name)]
+        explains = about if swarm.list_running(name) else [*about, causes.health(name)]
         if shortage := room.find_shortage(observation, swarm, name):
-            findings.append(dataclasses.replace(shortage, about=about))
+            findings.append(dataclasses.replace(shortage, about=about, explains=about))
             continue
 
         reasons = []
@@ -608,12 +619,9 @@ def _explain_refusal(task: Plain, node: Plain) -> str:
 
 
 def find_source(observation: Observation, name: str) -> tuple[str, str]:
-    """Return a service's location in its compose file, and a command to edit and deploy it."""
+    """Return a service's location in its compose file, and the command that deploys a fix."""
     application, _, service = name.partition("_")
     file = observation.compose_files.get(application)
-    up = observation.commands.make("up")
-    if not file:
-        return "", up
-    edit = f"${{EDITOR:-vi}} {shlex.quote(file)}"
-    source = f" (services.{service} in {file})"
-    return source, f"{edit} && {up}"
+    # The path is relative to the Pulumi project, but commands also run above that folder.
+    source = f" (services.{service} in {file.replace('../', '')})" if file else ""
+    return source, failed_releases.suggest_deployment(observation)

@@ -1,47 +1,73 @@
-"""Builds the first line of `status`: the health, the release, its commit and the URL."""
+"""Derives the verdict on a stack from the checks, without I/O. Every command prints it."""
 
 import dataclasses
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
-from azure_swarm.engine_api import NodeFacts, Service, automation, rollout_status
 from azure_swarm.operate import messages
-from azure_swarm.operate.health import failed_releases, site_checks, status
-from azure_swarm.operate.health.live_releases import LiveReleases
-from azure_swarm.operate.health.observations import (
-    NOTHING,
-    Observation,
-    Swarm,
-    list_drift,
-)
+from azure_swarm.operate.health import causes, doctor, swarm_checks
+from azure_swarm.operate.health.observations import Observation
+from azure_swarm.operate.messages import Finding, Impact
+from azure_swarm.operate.releases.live_releases import LiveReleases
 from azure_swarm.releases import record
+
+_OPENINGS = {
+    Impact.UPDATE: "Serving, but",
+    Impact.DEGRADED: "Not healthy:",
+    Impact.DOWN: "Down:",
+}
 
 
 @dataclasses.dataclass(frozen=True)
 class Verdict:
-    """The summary of an environment."""
+    """The health of a stack, and the release that it runs."""
 
-    problems: Sequence[str]
-    """The reasons why the environment is not healthy, with causes before their effects."""
+    problems: Sequence[Finding]
+    """The findings that have an impact, the main problem first, each with its symptoms."""
+    cause: Finding | None
+    """The finding that says how to fix the main problem."""
     live: LiveReleases
     url: str
 
+    @property
+    def impact(self) -> Impact:
+        """The worst impact of all problems."""
+        return max(map(causes.get_impact, self.problems), default=Impact.NONE)
+
+    @property
+    def headline(self) -> str:
+        """The health in words, such as "Down: machine manager-0 is stopped"."""
+        if not self.problems:
+            return "Healthy"
+        main, *others = self.problems
+        text = f"{_OPENINGS[self.impact]} {_make_clause(main)}"
+        if others:
+            text += f" (and {messages.count(len(others), 'more problem')})"
+        return text
+
     def make_line(self) -> str:
         """Return a line such as "Healthy. Release 3, commit 1a2b3c4d5e. https://acme.com"."""
-        health = "Healthy"
-        if self.problems:
-            main, *others = self.problems
-            health = f"Not healthy: {main}"
-            if others:
-                health += f" (and {messages.count(len(others), 'more problem')})"
-        return f"{health}. {self._describe_release()}. {self.url}".rstrip()
+        return f"{self.headline}. {self.describe_release()}. {self.url}".rstrip()
+
+    def make_text(self) -> str:
+        """Return the verdict's line, followed by the next step if there is a problem."""
+        lines = [self.make_line()]
+        if cause := self.cause:
+            is_main = cause.what == self.problems[0].what
+            lines.append(cause.why if is_main else f"{cause.what} {cause.why}")
+            if cause.command:
+                lines.append(f"> {cause.command}")
+        return "\n".join(lines)
 
     def make_report(self) -> dict[str, Any]:
-        """Return the same facts as keys of `status --json`."""
+        """Return the same facts as JSON keys."""
         releases = self.live.by_application
+        problems: list[str] = []
+        for problem in self.problems:
+            problems += map(_make_clause, (problem, *problem.symptoms))
         return {
             "healthy": not self.problems,
-            "problems": self.problems,
+            "problems": problems,
             **_report_release(self.live.common),
             "applications": {
                 name: _report_release(releases[name], name) for name in releases
@@ -51,7 +77,8 @@ class Verdict:
             "url": self.url or None,
         }
 
-    def _describe_release(self) -> str:
+    def describe_release(self) -> str:
+        """Name the running releases, and the services that differ from them."""
         if release := self.live.common:
             text = f"Release {release.number}, commit {release.title}"
         elif self.live.by_application:
@@ -62,14 +89,39 @@ class Verdict:
         else:
             return "Release unknown"
         if self.live.modified:
-            text += f", except for {status.join_names(self.live.modified)}"
+            text += f", except for {messages.join_names(self.live.modified)}"
         return text
 
 
-def make(outputs: status.Status, seen: Observation, live: LiveReleases) -> Verdict:
-    """Summarize the observed state of an environment."""
-    problems = [*_check_swarm(seen, live), *_check_endpoints(outputs.urls, seen)]
-    return Verdict(problems, live, _choose_url(outputs))
+def make(observation: Observation) -> Verdict:
+    """Run the checks on an observation of either depth, and summarize their findings."""
+    findings = doctor.run_checks(observation)
+    if not observation.desired.nodes:
+        why = f"{observation.swarm_error}."
+        findings.append(
+            Finding("The stack has no swarm.", why, "", impact=Impact.DEGRADED)
+        )
+
+    problems = causes.group(one for one in findings if one.impact > Impact.NONE)
+    cause = None
+    if problems:
+        roots = causes.group(findings)
+        cause = next(one for one in roots if problems[0] in (one, *one.symptoms))
+    return Verdict(problems, cause, observation.releases, _choose_url(observation))
+
+
+def describe_trouble(observation: Observation) -> str:
+    """Say why the swarm cannot be read, or which hosts are stopped or locked; else nothing."""
+    findings = doctor.check_stopped(observation) + swarm_checks.check_locked(
+        observation
+    )
+    advice = [f"{finding.what} Run '{finding.command}'" for finding in findings]
+    return ". ".join(advice) or observation.swarm_error
+
+
+def _make_clause(finding: Finding) -> str:
+    """Turn a finding's sentence into the rest of another sentence."""
+    return finding.what[0].lower() + finding.what[1:].removesuffix(".")
 
 
 def _report_release(
@@ -85,90 +137,12 @@ def _report_release(
     }
 
 
-def _choose_url(outputs: status.Status) -> str:
+def _choose_url(observation: Observation) -> str:
     """Return the first site's URL, or else a published port's, preferring ports 443 and 80."""
-    if outputs.sites:
-        return outputs.sites.sites[0].url
+    if observation.sites:
+        return observation.sites.plan.sites[0].url
     for port in (":443", ":80", ""):
-        for name, url in outputs.urls.items():
+        for name, url in sorted(observation.urls.items()):
             if name.endswith(port):
                 return url
     return ""
-
-
-def _check_swarm(seen: Observation, live: LiveReleases) -> Iterator[str]:
-    if seen.swarm is None:
-        yield "no manager responds"
-        return
-    if seen.swarm_error:
-        yield seen.swarm_error
-    yield from _check_nodes(seen.swarm)
-    if failed := sorted({*failed_releases.list_names(seen), *live.failed}):
-        yield f"the last update failed to deploy {status.join_names(failed)}"
-    if live.unreleased:
-        yield f"an unfinished release has changed {status.join_names(live.unreleased)}"
-    yield from _check_presence(seen, seen.swarm)
-    yield from _check_services(seen, seen.swarm)
-    if not live.is_readable:
-        yield "the release record cannot be read"
-
-
-def _check_nodes(swarm: Swarm) -> Iterator[str]:
-    for node in swarm.nodes:
-        name = swarm.name_node(node["ID"])
-        facts = NodeFacts(node)
-        if facts.state != "ready":
-            yield f"node {name} is {facts.state}"
-        elif facts.reachability == "unreachable" or name in swarm.unchecked_hosts:
-            yield f"node {name} is unreachable"
-
-
-def _check_presence(seen: Observation, swarm: Swarm) -> Iterator[str]:
-    expected = {f"node {name}" for name in seen.desired.nodes}
-    expected |= {f"service {name}" for name in seen.desired.services}
-    for drift in list_drift(seen.desired, swarm):
-        if drift.what in expected and drift.found == NOTHING:
-            yield f"{drift.what} is missing"
-
-
-def _check_services(seen: Observation, swarm: Swarm) -> Iterator[str]:
-    paused = seen.paused
-    for service in swarm.services:
-        spec = Service(service)
-        verdict = swarm.judge(service).verdict
-        running = len(swarm.list_running(spec.name))
-        wanted = _count_wanted(seen, service)
-        if spec.name in paused:
-            yield f"service {spec.name} is waiting for the data disk"
-        elif running < wanted:
-            yield f"service {spec.name} runs {running} of {messages.count(wanted, 'task')}"
-        elif verdict is rollout_status.Verdict.FAILED:
-            yield f"service {spec.name} has failed"
-        elif verdict is rollout_status.Verdict.PENDING:
-            yield f"service {spec.name} has not converged"
-    for slot in swarm.list_restart_loops(swarm.read_at):
-        yield f"task {slot} keeps restarting"
-
-
-def _count_wanted(seen: Observation, service: Mapping[str, Any]) -> int:
-    """Return how many replicas must run, even if the service was scaled down by hand."""
-    spec = Service(service)
-    if spec.is_job or spec.is_daemon or automation.find_schedule(service["Spec"]):
-        return 0
-    if seen.swarm and rollout_status.runs_once(
-        service, seen.swarm.list_tasks(spec.name)
-    ):
-        return 0
-    recorded = seen.desired.services.get(spec.name)
-    if recorded is None or automation.find_range(recorded):
-        return spec.replicas
-    return int(max(spec.replicas, Service(recorded).replicas))
-
-
-def _check_endpoints(urls: Mapping[str, str], seen: Observation) -> Iterator[str]:
-    for name, answer in seen.answers.items():
-        if not answer.succeeded:
-            yield f"requests to {urls[name]} fail"
-    if seen.sites:
-        for missing in site_checks.list_missing(seen.sites):
-            yield f"waiting for {missing}"

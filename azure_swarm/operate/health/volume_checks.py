@@ -1,4 +1,4 @@
-"""The `doctor` checks for volumes, the data disk and its backups. They do no I/O."""
+"""The checks for volumes, the data disk and its backups. They do no I/O."""
 
 import datetime
 
@@ -235,4 +235,4 @@ def _check_schedule(
         f"failed, under Backup jobs of {backups['vaultId']}."
     )
     commands = observation.commands
-    return [Finding(what, why, f"{commands.make('backup')} && {commands.make('up')}")]
+    return [Finding(what, why, f"{commands.make('backup')} && {commands.repair}")]

@@ -1,25 +1,19 @@
-"""Finds the hosts that are down, and starts or restarts them through Azure."""
+"""Starts or restarts the hosts that are down through Azure."""
 
 import asyncio
 import contextlib
 import dataclasses
 import enum
-import itertools
 from collections.abc import Collection, Mapping
 
 from azure_swarm import operate
-from azure_swarm.boot import host_names
-from azure_swarm.engine_api import constraints
-from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import operator_role
-from azure_swarm.operate.hosts import power
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager, ssh_hosts, waiting
 from azure_swarm.providers.swarm.transport.hosts import CONNECT_SECONDS, Hosts
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import managed_disk
 
 RETURN_SECONDS = 300.0
@@ -58,40 +52,6 @@ class Survey:
         ]
 
 
-def take_survey(stack: Stack) -> Survey:
-    """Ask Azure, the hosts and the managers which hosts are down."""
-    machines = state.list_machines(stack.export)
-    jump = state.find_jump_name(stack.export)
-    down = dict.fromkeys(power.list_stopped(stack, machines), Condition.STOPPED)
-    nodes = [host for host in stack.swarm.nodes if host not in down]
-
-    async def ask(hosts: Hosts) -> Survey:
-        if jump and jump not in down and not await _responds(stack, hosts, jump):
-            down[jump] = Condition.UNREACHABLE
-        is_cut_off = jump in down
-        suspects = nodes
-        if not is_cut_off:
-            answers = await asyncio.gather(
-                *(_responds(stack, hosts, host) for host in nodes)
-            )
-            suspects = [host for host, ok in zip(nodes, answers, strict=True) if not ok]
-            # Without a jump host, the fault may be in the operator's own network.
-            is_cut_off = not jump and bool(nodes) and suspects == nodes
-            heard = (
-                suspects if is_cut_off else await _list_heard(stack, hosts, suspects)
-            )
-            for host in suspects:
-                down[host] = (
-                    Condition.UNCERTAIN if host in heard else Condition.UNREACHABLE
-                )
-
-        for host in await _list_deleted(stack, machines, {*down, *suspects}):
-            down[host] = Condition.DELETED
-        return Survey(dict(sorted(down.items())), is_cut_off)
-
-    return stack.connect(ask)
-
-
 async def _responds(stack: Stack, hosts: Hosts, host: str) -> bool:
     """True if the jump host accepts a connection, or another host's Docker engine responds."""
     is_proxied = bool(stack.access.proxy_command)
@@ -106,25 +66,9 @@ async def _responds(stack: Stack, hosts: Hosts, host: str) -> bool:
     return True
 
 
-async def _list_heard(stack: Stack, hosts: Hosts, suspects: list[str]) -> list[str]:
-    """List the unreachable hosts that the managers still hear from."""
-    if not suspects:
-        return []
-    managers = [host for host in stack.swarm.managers if host not in suspects]
-    # Without a quorum, nobody hears from them.
-    with contextlib.suppress(kit.ResourceError, TimeoutError):
-        async with asyncio.timeout(CONNECT_SECONDS):
-            nodes = await SwarmClient(hosts, managers).list_node_objects()
-        ready = [read_hostname(node) for node in nodes if constraints.is_ready(node)]
-        pairs = itertools.product(suspects, ready)
-        return [host for host, name in pairs if host_names.matches(name, host)]
-    return []
-
-
-async def _list_deleted(
-    stack: Stack, machines: Mapping[str, str], suspects: Collection[str]
-) -> list[str]:
+async def list_deleted(stack: Stack, suspects: Collection[str]) -> list[str]:
     """List the suspected hosts whose VM is missing from the state or from Azure."""
+    machines = state.list_machines(stack.export)
     deleted = []
     async with stack.cloud.open_manager() as azure:
         for host in suspects:
@@ -153,7 +97,7 @@ def list_lost_with_jump_host(stack: Stack) -> list[str]:
         hosts = {jump, *state.list_hosts(cluster.export)}
         # If Azure cannot be asked, no host counts as deleted.
         with contextlib.suppress(kit.ResourceError):
-            deleted = operate.run(_list_deleted(stack, machines, hosts))
+            deleted = operate.run(list_deleted(cluster, hosts))
             if jump in deleted:
                 urns += state.list_host_urns(cluster.export, deleted)
     return urns
@@ -177,7 +121,7 @@ def revive(stack: Stack, survey: Survey, names: Collection[str]) -> None:
             has_route = (
                 host == jump or jump not in runs or await asyncio.shield(runs[jump])
             )
-            if has_route and host in (jump, *stack.swarm.nodes):
+            if has_route and host in (jump, *state.list_hosts(stack.export)):
                 waiter = waiting.Waiter(host, RETURN_SECONDS)
                 while not await _responds(stack, hosts, host):
                     await waiter.pause("no response")

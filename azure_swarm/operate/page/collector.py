@@ -5,7 +5,7 @@ import contextlib
 import dataclasses
 import os
 import time
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm.operate.health import inspection
@@ -70,9 +70,9 @@ class Collector:
         try:
             stack.reload()
             stack.require_hosts()
-            observe = inspection.make_collector(stack)
+            known = inspection.observe_hosts(stack)
             make_view = view.Maker(stack.name, stack.outputs, stack.export)
-            stack.connect(lambda hosts: self._follow(hosts, observe, make_view, run))
+            stack.connect(lambda hosts: self._follow(hosts, known, make_view, run))
         except Exception as error:
             # After any error, the dashboard must not continue to show stale data.
             self._environment = {"error": str(error) or type(error).__name__}
@@ -81,19 +81,21 @@ class Collector:
     async def _follow(
         self,
         hosts: Hosts,
-        observe: Callable[[Hosts], Awaitable[Observation]],
+        known: Observation,
         make_view: view.Maker,
         run: view.Run,
     ) -> None:
         """Refresh the dashboard's data until the cached Pulumi state is stale or readers leave."""
-        seconds = _STATE_SECONDS_DURING_UP if run.is_alive else _STATE_SECONDS
+        is_changing = run.is_alive or known.is_updating or known.stopped
+        seconds = _STATE_SECONDS_DURING_UP if is_changing else _STATE_SECONDS
         end = time.monotonic() + seconds
 
         async def observe_later() -> Observation:
             await asyncio.sleep(_HOSTS_SECONDS)
-            return await observe(hosts)
+            current = await inspection.add_hosts(self._stack, hosts, known)
+            return await self._complete(hosts, current)
 
-        observation = await observe(hosts)
+        observation = await self._complete(hosts, known)
         self._environment = make_view(observation)
         self._known_run = run
 
@@ -109,18 +111,26 @@ class Collector:
             if pending.done():
                 observation = pending.result()
                 pending = None
-            elif observation.swarm:
+            else:
                 # An unreachable host delays the full inspection. Tasks may move in the meantime, so
                 # refresh them from the manager.
                 with contextlib.suppress(kit.ResourceError):
-                    manager = observation.swarm.manager
-                    swarm = await inspection.read_swarm(hosts, manager)
-                    observation = dataclasses.replace(
-                        observation,
-                        swarm=swarm,
-                        now=time.time(),
-                    )
+                    observation = await inspection.update_swarm(hosts, observation)
+            if not is_changing and _get_specs(observation) != _get_specs(known):
+                # Somebody else may be deploying, which only the current state shows.
+                break
             self._environment = make_view(observation)
 
         if pending:
             pending.cancel()
+
+    async def _complete(self, hosts: Hosts, known: Observation) -> Observation:
+        """Add the URLs, the release and the details to an observation of the hosts."""
+        answers, sites = await inspection.probe(self._stack)
+        known = dataclasses.replace(known, answers=answers, sites=sites)
+        known = inspection.add_releases(self._stack, known)
+        return await inspection.add_details(self._stack, hosts, known)
+
+
+def _get_specs(observation: Observation) -> Mapping[str, Any]:
+    return observation.swarm.specs if observation.swarm else {}

@@ -9,7 +9,7 @@ from typing import Any
 from azure_swarm import arm
 from azure_swarm.arm import catalogue, costs
 from azure_swarm.operate import settings_files
-from azure_swarm.operate.health import doctor, status
+from azure_swarm.operate.health import causes, doctor, status, verdicts
 from azure_swarm.operate.health.observations import Observation
 from azure_swarm.operate.stack import pulumi_cli, state
 
@@ -45,11 +45,17 @@ class Maker:
 
     def __call__(self, observation: Observation) -> dict[str, Any]:
         """Return the dashboard data for an observation."""
-        findings = doctor.examine(observation)
+        verdict = verdicts.make(observation)
+        findings = causes.group(doctor.run_checks(observation))
         # The readiness responses that the load balancer receives, by host and port.
         balancer = {name: host.ports for name, host in observation.targets.items()}
         return {
             "time": observation.now,
+            "verdict": {
+                "impact": verdict.impact.name,
+                "headline": verdict.headline,
+                "release": verdict.describe_release(),
+            },
             "status": status.make_report(self._deployed, observation),
             "findings": [finding.to_json() for finding in findings],
             "checks": len(doctor.CHECKS),

@@ -298,8 +298,11 @@ class Run:
                 self.report.add_step("delete", entry, None)
                 self._old.remove(entry)
                 return
-            if (await instance.diff(found, entry)).changes:
-                self.report.add_step("update", dict(entry), found)
+            diff = await instance.diff(found, entry)
+            operation = "update" if diff.changes else "same"
+            self.report.add_step(
+                operation, dict(entry), found, diff.detailed_diff or ()
+            )
         except kit.KitError as error:
             self.report.error(entry["urn"], str(error))
             return

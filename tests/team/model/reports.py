@@ -25,7 +25,7 @@ class Report:
             self.steps.append(step | {"oldState": old, "newState": new})
 
         step |= values.mask({"old": old, "new": new})
-        step["detailedDiff"] = {path: {} for path in paths}
+        step["detailedDiff"] = {path: {"diffKind": "update"} for path in paths}
         is_replacement = operation == "create-replacement"
         for name in [operation, "replace"] if is_replacement else [operation]:
             event = {"metadata": step | {"op": name}, "planning": self.is_preview}

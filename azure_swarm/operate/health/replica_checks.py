@@ -1,0 +1,88 @@
+"""Checks that every node, service and replica is there, without I/O.
+
+Earlier checks look for the reasons, so these findings are usually their symptoms.
+"""
+
+from azure_swarm.engine_api import Service, automation, rollout_status
+from azure_swarm.operate import messages
+from azure_swarm.operate.health import causes, failed_releases
+from azure_swarm.operate.health.observations import (
+    NOTHING,
+    Observation,
+    Plain,
+    Swarm,
+    list_drift,
+)
+from azure_swarm.operate.messages import Finding
+
+
+def check_presence(observation: Observation) -> list[Finding]:
+    """Report nodes and services that the state has, but the swarm does not."""
+    if observation.swarm is None:
+        return []
+    return [
+        Finding(
+            f"{drift.kind.capitalize()} {drift.name} is missing.",
+            "It has been removed from the swarm.",
+            observation.commands.recreate,
+            about=[causes.spec(drift.name), causes.host(drift.name)],
+            explains=[causes.health(drift.name)],
+        )
+        for drift in list_drift(observation.desired, observation.swarm)
+        if not drift.path and drift.found == NOTHING
+    ]
+
+
+def check_replicas(observation: Observation) -> list[Finding]:
+    """Report services that run too few tasks, or have not converged."""
+    if (swarm := observation.swarm) is None:
+        return []
+    findings = []
+    for service in failed_releases.list_expected(observation):
+        name = Service(service).name
+        problem = _find_problem(observation, swarm, service)
+        if problem and name not in observation.paused:
+            finding = Finding(
+                f"Service {name} {problem}.",
+                f"The swarm reports: {swarm.judge(service).text.rstrip('.')}.",
+                observation.commands.make("logs", SERVICE=name),
+                about=failed_releases.list_effects(name),
+                explains=[causes.health(name)],
+            )
+            findings.append(finding)
+    return findings
+
+
+def list_failing(observation: Observation, swarm: Swarm) -> list[str]:
+    """List the IDs of the services that have a problem with their tasks."""
+    loops = swarm.list_restart_loops(observation.now).values()
+    failing = [
+        one["ID"] for one in swarm.services if _find_problem(observation, swarm, one)
+    ]
+    return failing + [ended[0]["ServiceID"] for ended in loops]
+
+
+def _find_problem(observation: Observation, swarm: Swarm, service: Plain) -> str:
+    spec = Service(service)
+    verdict = swarm.judge(service).verdict
+    tasks = swarm.list_tasks(spec.name)
+    ended = rollout_status.list_in(tasks, "complete", *rollout_status.FAILED_STATES)
+    # A periodic service exits with 0, and its next task waits for the restart delay.
+    is_resting = rollout_status.list_in(ended[:1], "complete") and any(
+        task["DesiredState"] == "ready" for task in tasks
+    )
+    if is_resting or rollout_status.runs_once(service, tasks):
+        return "has failed" if verdict is rollout_status.Verdict.FAILED else ""
+
+    wanted = 0 if spec.is_daemon else spec.replicas
+    recorded = observation.desired.services.get(spec.name)
+    if recorded and not spec.is_daemon and not automation.find_range(recorded):
+        # The service may have been scaled down by hand.
+        wanted = max(wanted, Service(recorded).replicas)
+    running = len(swarm.list_running(spec.name))
+    if running < wanted:
+        return f"runs {running} of {messages.count(wanted, 'task')}"
+
+    is_changing = observation.is_updating or spec.name in observation.releases.failed
+    is_done = verdict is rollout_status.Verdict.DONE
+    return "" if is_done or (running and is_changing) else "has not converged"

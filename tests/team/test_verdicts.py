@@ -1,0 +1,255 @@
+"""In each state of a stack, all views give one verdict, and their advice ends in "Healthy"."""
+
+import asyncio
+import datetime
+import re
+import types
+from unittest import mock
+
+import pytest
+
+from azure_swarm.cli.commands import page
+from azure_swarm.operate import terminal
+from azure_swarm.operate.health import endpoints, inspection
+from azure_swarm.operate.page.collector import Collector
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from tests.doubles import virtual_time
+from tests.team import notes, one_source, outages
+from tests.team.model import kills
+
+_EPOCH = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC).timestamp()
+
+
+class Story:
+    """Release 1 of a site, a worker and a migration. Each public method causes a state."""
+
+    def __init__(self, lab, monkeypatch, managers=1):
+        self.lab = lab
+        self.team = one_source.Team(lab)
+        self.team.edit("web", ports=["80:80"])
+        self.ada = self.team.ada
+        self.ada.set("dev", managers=managers, publicPorts=["80"])
+        self.team.release("v1")
+        self.outages = outages.Outages(lab, monkeypatch)
+        clock = types.SimpleNamespace(time=lambda: _EPOCH + virtual_time.get_time())
+        monkeypatch.setattr(inspection, "time", clock)
+        monkeypatch.setattr(endpoints, "probe_all", self._probe)
+
+    def nothing(self):
+        """Leave the release alone."""
+
+    def restored_failure(self):
+        self._fail_worker("v2")
+        self._deploy_in_vain("v2")
+
+    def failed_build(self):
+        self._deploy_in_vain("typo")
+
+    def deployed_failure(self):
+        update = {"monitor": "1s", "failure_action": "pause"}
+        self.team.edit("worker", deploy={"update_config": update})
+        self.restored_failure()
+
+    def failed_job(self):
+        self.team.fail_migration("v2")
+        self._deploy_in_vain("v2")
+
+    def rolled_back_job(self):
+        self.failed_job()
+        self.ada.must("rollback --yes")
+
+    def fixed_by_plain_pulumi(self):
+        self.restored_failure()
+        self.team.commit("v3")
+        assert self.ada.clone("ci").pulumi(notes.PLAIN_UP).code == 0
+
+    def first_crash(self):
+        self._fail_worker("v1")
+        self._pass(0, lambda: self._kill("notes_worker"))
+
+    def crash_loop(self):
+        self.first_crash()
+        self._pass(30)
+
+    def recovered_crash(self):
+        self.crash_loop()
+        self._fail_worker("")
+        self._pass(30)
+
+    def stopped_host(self):
+        self.outages.stop("manager-2")
+
+    def unreachable_host(self):
+        self.outages.hang("manager-2")
+
+    def deleted_host(self):
+        self.outages.delete("manager-2")
+
+    def lost_quorum(self):
+        self.outages.hang("manager-1")
+        self.outages.hang("manager-2")
+
+    def stopped_jump_host(self):
+        self.outages.stop(outages.JUMP)
+
+    def sleeping(self):
+        self.outages.stop("manager-0")
+        self.outages.stop(outages.JUMP)
+
+    def colleagues_update(self):
+        """Freeze an update. Its state and lock are those of a running update."""
+        self.team.commit("v2")
+        with kills.Kill(lambda: self.lab.running()["web"] == "v2"):
+            self.ada.clone("bob").run("up --yes")
+
+    def scaled_up_by_hand(self):
+        self._scale("notes_worker", 2)
+
+    def stopped_by_hand(self):
+        self._scale("notes_web", 0)
+
+    def removed_by_hand(self):
+        self.lab.wait_for(
+            self._client.request("DELETE", self._find_path("notes_worker"))
+        )
+
+    @property
+    def _client(self):
+        return SwarmClient(self.outages.machines, list(self.outages.machines.all))
+
+    def _find_path(self, name):
+        task = self.outages.machines.swarm.objects.tasks[self.lab.tasks(name)[0]]
+        return f"/services/{task['ServiceID']}"
+
+    def _scale(self, name, replicas):
+        mode = {"Replicated": {"Replicas": replicas}}
+        path = self._find_path(name)
+        self.lab.wait_for(
+            self._client.change(path, lambda spec: spec.update(Mode=mode))
+        )
+        self._pass(10)
+
+    def _fail_worker(self, version):
+        self.lab.fails = lambda container: (
+            container.get("Args") == ["work"]
+            and self.lab.describe(container["Image"]) == version
+        )
+
+    def _deploy_in_vain(self, version):
+        self.team.commit(version)
+        assert self.ada.run("up --yes").code
+
+    def _kill(self, name):
+        (task,) = self.lab.tasks(name)
+        self.outages.machines.swarm.objects.tasks[task]["Status"] = {
+            "State": "failed",
+            "Err": "task: non-zero exit (1)",
+            "Timestamp": virtual_time.format_time(),
+        }
+
+    def _pass(self, seconds, first=lambda: None):
+        async def run():
+            first()
+            for _ in range(seconds):
+                await asyncio.sleep(1)
+                self.outages.machines.step()
+
+        self.lab.wait_for(run())
+
+    async def _probe(self, urls, _seconds=0):
+        """Let the site respond while a running host has a task of `web`."""
+        swarm = self.outages.machines.swarm
+        tasks = [swarm.objects.tasks[task] for task in self.lab.tasks("notes_web")]
+        is_up = any(swarm.machine_of(task["NodeID"]) for task in tasks)
+        return dict.fromkeys(urls, endpoints.Answer("200" if is_up else "502", is_up))
+
+
+def read_dashboard(checkout):
+    shown = {}
+
+    def collect(stack, *_arguments, **_options):
+        collector = Collector(stack)
+        collector.collect()
+        shown.update(collector.read())
+        return 0
+
+    with mock.patch.object(
+        page, "run", mock.create_autospec(page.run, side_effect=collect)
+    ):
+        checkout.must("page")
+    return "{headline}. {release}.".format(**shown["verdict"])
+
+
+def follow(story, text):
+    """Do what the advice in the output of `status` says."""
+    advice = text.partition("\n\n")[0]
+    if "Fix " in advice:
+        story.team.commit("fixed")
+    commands = re.findall(r"first run '(.*?)'", advice)
+    for line in re.findall(r"^> (.*)", advice, re.MULTILINE):
+        commands += line.split(" && ")
+    for command in commands:
+        story.ada.must(command.removeprefix("azure-swarm ") + " --yes", cloud=None)
+
+
+_FAILED = "Serving, but the last update failed to deploy"
+# The state, its number of managers, the verdict, and the exit codes of status, doctor and drift.
+STATES = [
+    ("nothing", 1, "Healthy. Release 1", (0, 0, 0)),
+    ("restored_failure", 1, f"{_FAILED} notes_worker", (0, 0, 0)),
+    ("failed_build", 1, _FAILED, (0, 0, 0)),
+    ("deployed_failure", 1, "Not healthy: the failed release of", (1, 1, 1)),
+    ("failed_job", 1, f"{_FAILED} notes_migrate", (0, 1, 1)),
+    ("rolled_back_job", 1, "Healthy. Release 1", (0, 0, 0)),
+    ("fixed_by_plain_pulumi", 1, "Healthy. Release 2", (0, 0, 0)),
+    ("first_crash", 1, "Not healthy: task notes_worker.1 has exited", (0, 1, 0)),
+    ("crash_loop", 1, "Not healthy: task notes_worker.1 keeps restarting", (0, 1, 1)),
+    ("recovered_crash", 1, "Healthy. Release 1", (0, 0, 0)),
+    ("stopped_host", 3, r"Not healthy: machine manager-2\S+ is stopped\.", (1, 1, 1)),
+    ("unreachable_host", 3, r"Not healthy: host \S+ is unreachable\.", (0, 1, 1)),
+    ("deleted_host", 3, r"Not healthy: machine manager-2\S+ is deleted\.", (0, 1, 1)),
+    ("lost_quorum", 3, r"(Down|Not healthy): hosts .* are unreachable\.", (1, 1, 1)),
+    ("stopped_jump_host", 1, "Not healthy: machine net-jump", (1, 1, 1)),
+    ("sleeping", 1, r"Down: machines .* are stopped\.", (1, 1, 1)),
+    ("colleagues_update", 1, "Serving, but an update is running", (0, 1, 1)),
+    ("scaled_up_by_hand", 1, "Healthy. Release 1", (0, 1, 1)),
+    ("stopped_by_hand", 1, r"Down: service notes_web runs 0 of 1 task\.", (1, 1, 1)),
+    ("removed_by_hand", 1, "Not healthy: service notes_worker is missing", (0, 1, 1)),
+]
+
+
+@pytest.mark.parametrize(
+    ("state", "managers", "verdict", "codes"), STATES, ids=[row[0] for row in STATES]
+)
+def test_all_views_agree_and_their_advice_ends_in_healthy(
+    fast_lab, monkeypatch, state, managers, verdict, codes
+):
+    story = Story(fast_lab, monkeypatch, managers)
+    ada = story.ada
+    getattr(story, state)()
+
+    # Each request would otherwise advance the swarm, so the views would see different states.
+    with mock.patch.object(story.outages.machines.swarm, "step"):
+        status, doctor, drift, releases = map(
+            ada.run, ["status", "doctor", "drift", "releases"]
+        )
+        dashboard = read_dashboard(ada)
+        with mock.patch.object(terminal, "is_interactive", return_value=True):
+            brief = ada.run("status").stdout
+
+    line = status.stdout.splitlines()[0]
+    assert re.match(verdict, line)
+    assert doctor.stdout.startswith(line)
+    assert line in drift.stdout
+    assert (releases.code, releases.last) == (0, line)
+    assert line.startswith(dashboard)
+    assert (status.code, doctor.code, drift.code) == codes
+    assert ("Nothing is wrong" in doctor.text) == (
+        "Healthy" in line and not doctor.code
+    )
+    assert ("Drift in" in drift.text) == state.endswith(("by_hand", "deleted_host"))
+    assert [row for row in brief.splitlines() if len(row) > 80 and row[0] != ">"] == []
+    assert "TASK" not in brief or "Healthy" not in line
+
+    follow(story, status.stdout)
+    assert ada.must("status").stdout.startswith("Healthy.")
