@@ -24,6 +24,8 @@ class Candidate:
     """Equal for services with the same build inputs or image tag."""
     spec: Service
     is_built: bool
+    was_promoted: bool = False
+    """Whether its image comes from an earlier promotion, whatever code the checkout has."""
 
 
 def decide(
@@ -105,7 +107,7 @@ def _decide_group(
     is_fixed = False
     for member in group:
         hold = stored.holds.get(member.name)
-        if hold and (keeps_images or hold.applies_to(member.version)):
+        if hold and (keeps_images or _is_rejected(hold, member)):
             held[member.name] = hold
         elif hold and hold.applies_to(versions.Version("", member.version.source)):
             is_fixed |= hold.replaces_image
@@ -119,6 +121,15 @@ def _decide_group(
         if is_due and (hold := _extend(stored, others, member)):
             held[member.name] = hold
     return held
+
+
+def _is_rejected(hold: record.Hold, member: Candidate) -> bool:
+    """True if a service asks for a version that its hold rejects."""
+    source = member.version.source
+    if member.was_promoted and not hold.target.has_source(source):
+        # An edited value may belong to a fix or revert whose code is not promoted yet.
+        return hold.rejects(source)
+    return hold.applies_to(member.version)
 
 
 def _list_matching(

@@ -29,6 +29,11 @@ class Origin:
         """The short commit, as `git describe --dirty` writes it."""
         return (self.commit[:10] or "unknown") + ("-dirty" if self.dirty else "")
 
+    def matches_files(self, project: pathlib.Path) -> bool:
+        """True unless a recorded compose file has changed in a project's checkout."""
+        paths = [project / path for path in self.files]
+        return hash_files(project, paths) == self.files
+
 
 def read_checkout(folder: pathlib.Path) -> Origin:
     """Return the current time and user, and the commit of the git checkout in a folder."""

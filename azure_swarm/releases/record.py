@@ -140,6 +140,8 @@ class Promotion:
     applications: Origins = dataclasses.field(default_factory=dict)
     sources: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The `Version.source` of each digest. Promotions of 0.3.0 do not have it."""
+    tested_ports: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """The release's backend ports, for each service whose compose files have changed since."""
 
 
 @dataclasses.dataclass

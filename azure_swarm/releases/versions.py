@@ -4,11 +4,13 @@ A service spec is split into parts: fields or groups of fields that are compared
 Each part has a name that messages can show, such as `command`, `variable DEBUG` or `mounts`.
 """
 
+import base64
 import collections
 import dataclasses
 import hashlib
 import json
-from collections.abc import Callable, Collection, Mapping
+import re
+from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import values
@@ -47,6 +49,7 @@ _IGNORED_PATHS = (
     "TaskTemplate.ForceUpdate",
 )
 _HASH_DIGITS = 16
+_NAMED_HOST = re.compile(r"//[a-z][\w.-]*:\d+")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -69,6 +72,8 @@ class Version:
 
     This part has no hash, because 0.3.0 would take an unknown hash for a fix.
     """
+    port_parts: Sequence[str] = dataclasses.field(default=(), compare=False)
+    """The parts that set a backend port, such as `variable PORT`."""
     is_retriable: bool = False
     """Whether a hold rejects this version only until the next promotion."""
 
@@ -126,11 +131,15 @@ class Version:
         Only values that differ in the `other` version are included. None means removal.
         """
         known = {**self.values, BACKEND_PORT: self.backend_ports}
-        return {
-            part: known.get(part)
-            for part in self.list_changes(other)
-            if self.can_restore(part) and other.can_restore(part)
+        changed = self.list_changes(other)
+        kept = {
+            part
+            for part in changed
+            if not (self.can_restore(part) and other.can_restore(part))
         }
+        if kept & {*self.port_parts, *other.port_parts}:
+            kept.add(BACKEND_PORT)
+        return {part: known.get(part) for part in changed if part not in kept}
 
     def roll_back(self, target: "Version", parts: Parts | None = None) -> "Version":
         """Return the version that results from rolling this version back to a target.
@@ -146,6 +155,7 @@ class Version:
             hashes=_drop_absent({**self.hashes, **hashes}),
             values=_drop_absent({**self.values, **parts, BACKEND_PORT: None}),
             backend_ports=parts.get(BACKEND_PORT, self.backend_ports),
+            port_parts=self.port_parts,
         )
 
 
@@ -180,7 +190,24 @@ def make_version(
 
     hashes = {part: make_hash(value) for part, value in (parts | others).items()}
     service = Service(spec)
-    return Version(service.image, "", hashes, restorable, service.backend_ports)
+    ports = service.backend_ports
+    numbers = routing.list_numbers(ports)
+    port_parts = [
+        key for key in parts if ports and numbers & list_numbers(get_text(parts[key]))
+    ]
+    return Version(service.image, "", hashes, restorable, ports, port_parts)
+
+
+def get_text(part: Any) -> str:
+    """Return the text of a command, variable or config. It is empty for a health check."""
+    if not isinstance(part, Mapping):
+        return str(part or "")
+    return base64.b64decode(part.get("content", {}).get("data", "")).decode("latin-1")
+
+
+def list_numbers(text: str) -> set[str]:
+    """List the numbers in a part's text that may tell a server which port to listen on."""
+    return set(re.findall(r"\b\d+\b", _NAMED_HOST.sub("", text)))
 
 
 def list_secret_parts(

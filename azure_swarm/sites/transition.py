@@ -152,11 +152,19 @@ def combine(
 def list_exposed(live: Sequence[Route], declared: Sequence[Route]) -> set[str]:
     """List the services at whose host names or paths a kind of protection would disappear."""
     exposed: set[str] = set()
-    for place in set().union(*(route.places for route in (*live, *declared))):
-        old = _find_route(live, place)
-        new = _find_route(declared, place)
-        if old and new and _list_protection(old) - _list_protection(new):
-            exposed |= new.services
+    for host, path in set().union(*(route.places for route in (*live, *declared))):
+        if not (old := _find_route(live, (host, path))):
+            continue
+        # A router of one path may be gone, while the router of the whole site has moved.
+        site = [
+            one for one in live if host in one.hosts and one.services == old.services
+        ]
+        for name in {host}.union(
+            *(_list_new_hosts(one, live, declared) for one in site)
+        ):
+            new = _find_route(declared, (name, path))
+            if new and _list_protection(old) - _list_protection(new):
+                exposed |= new.services
     return exposed
 
 
@@ -199,16 +207,23 @@ def _list_moved(
     route: Route, live: Sequence[Route], declared: Sequence[Route]
 ) -> list[Route]:
     """List the declared routes at a route's new host names, as if they matched any host name."""
+    hosts = _list_new_hosts(route, live, declared)
+    return [
+        dataclasses.replace(one, conditions=[_HOST.sub(_ANY, one.conditions[0])])
+        for one in declared
+        if one.services == route.services and one.hosts & hosts
+    ]
+
+
+def _list_new_hosts(
+    route: Route, live: Sequence[Route], declared: Sequence[Route]
+) -> set[str]:
+    """List the host names that a route gains, under its own name or under a new name."""
     own = [one for one in declared if one.services == route.services]
     known = {one.name for one in live}
     named = [one for one in own if one.name == route.name]
     successors = named or [one for one in own if one.name not in known]
-    hosts = {host for one in successors for host in one.hosts} - route.hosts
-    return [
-        dataclasses.replace(one, conditions=[_HOST.sub(_ANY, one.conditions[0])])
-        for one in own
-        if one.hosts & hosts
-    ]
+    return {host for one in successors for host in one.hosts} - route.hosts
 
 
 def _guard_dropped(route: Route, declared: Sequence[Route]) -> list[_Object]:

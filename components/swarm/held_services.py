@@ -44,17 +44,20 @@ def decide(
     Raise a `ComponentError` if new code would start without a job that is rolled back.
     """
     wanted = {key: images.declare(key) for key in model.services}
+    was_promoted = bool(update.record.promotion and not update.request.promotion)
     secret_parts = {}
     candidates = {}
     for key, spec in model.services.items():
         secret_parts[key] = _list_secret_parts(spec, update)
         version = versions.make_version(spec, update.config_inputs, secret_parts[key])
+        is_built = model.built_by.get(key, key) in model.builds
         candidates[key] = holds.Candidate(
             spec["Name"],
             dataclasses.replace(version, source=wanted[key].source),
             images.get_group(key),
             Service(spec),
-            is_built=model.built_by.get(key, key) in model.builds,
+            is_built,
+            was_promoted=is_built and was_promoted,
         )
 
     held = holds.decide(
@@ -77,6 +80,9 @@ def decide(
         parts: versions.Parts = {}
         if hold and not _keeps_rejected(one, hold, images.find_kept(key)):
             parts = hold.list_parts(one.version)
+            is_older = hold.replaces_image or kept_code.is_kept(update, one)
+            if is_older and is_held[key] is True and versions.BACKEND_PORT not in parts:
+                parts = {**parts, **kept_code.keep_ports(model, update, one, hold)}
         elif kept_code.is_kept(update, one):
             update.with_earlier_code.add(one.name)
             parts = kept_code.keep_ports(model, update, one)

@@ -1,8 +1,5 @@
 """Finds the services whose code is older than their compose file, and keeps their ports."""
 
-import base64
-import re
-
 import pulumi
 
 from azure_swarm import compose
@@ -10,51 +7,68 @@ from azure_swarm.components.host import present
 from azure_swarm.components.swarm import env_values, release_record
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import Service, routing
-from azure_swarm.releases import holds, versions
+from azure_swarm.releases import holds, record, versions
 
 
 def is_kept(update: release_record.Update, service: holds.Candidate) -> bool:
     """True if a service keeps an image that may be older than its compose file."""
     working = update.record.list_working(service.name)
-    if not working or update.request.promotion:
+    if not working:
         return False
-    is_promoted = service.is_built and update.record.promotion is not None
+    if promotion := update.request.promotion:
+        return service.is_built and service.name in promotion.tested_ports
     is_unchanged = working[0].has_source(service.version.source)
-    return update.keeps_images or (is_promoted and is_unchanged)
+    return update.keeps_images or (service.was_promoted and is_unchanged)
 
 
 def keep_ports(
-    model: compose.StackSpec, update: release_record.Update, service: holds.Candidate
+    model: compose.StackSpec,
+    update: release_record.Update,
+    service: holds.Candidate,
+    hold: record.Hold | None = None,
 ) -> versions.Parts:
-    """Return the deployed backend ports, unless the service is configured for the new ones."""
+    """Return the deployed backend ports, unless the service's image or values need others."""
     deployed = Service(next(iter(present.list_specs(service.name)), None))
     # A service of 0.3.0 has no label with its ports.
     recorded = routing.index_ports(update.routes)
-    ports = deployed.backend_ports or recorded.get(service.name, "")
+    ports = tested = deployed.backend_ports or recorded.get(service.name, "")
+    if hold:
+        tested = hold.target.backend_ports
+    elif update.request.promotion:
+        tested = update.request.promotion.tested_ports[service.name]
     moved = routing.match_ports(ports, service.version.backend_ports)
-    if _list_new_words(model, update, service).issuperset(moved.values()):
+    if not moved or routing.list_numbers(tested) != routing.list_numbers(ports):
         return {}
+
+    old = versions.split(deployed.source, {})
+    for working in update.record.list_working(service.name)[:1]:
+        old |= working.values
+    new = versions.split(service.spec.source, update.config_inputs)
+    new |= hold.list_parts(service.version) if hold else {}
+    before = _list_numbers(model, old)
+    after = _list_numbers(model, new)
+    added = {number for _, number in after - before}
+    removed = {number for _, number in before} - {number for _, number in after}
+    if all(moved[one] in added or routing.list_numbers(one) & removed for one in moved):
+        return {}
+
     commands = env_values.make_hints()
     promotion = update.record.promotion
     command = commands.promote(promotion.stack) if promotion else commands.make("up")
     pulumi.warn(
-        f"Service '{service.name}' keeps its backend port, because it keeps its image. "
-        f"To change both, run '{command}'."
+        f"Service '{service.name}' keeps its backend port, because its code may be older "
+        f"than its compose file. The port changes when '{command}' deploys the matching code."
     )
     return {versions.BACKEND_PORT: ports}
 
 
-def _list_new_words(
-    model: compose.StackSpec, update: release_record.Update, service: holds.Candidate
-) -> set[str]:
-    """List the words and numbers in a service's changed commands, variables and configs."""
-    working, *_ = update.record.list_working(service.name)
-    parts = versions.split(service.spec.source, update.config_inputs)
-    changed = {key: parts.get(key) for key in working.list_changes(service.version)}
-    # Commands are lists, and variables are strings. A health check opens no port.
-    texts = [str(part) for part in changed.values() if isinstance(part, list | str)]
-    for config in versions.list_contents(changed):
-        texts.append(base64.b64decode(config.get("data", "")).decode("latin-1"))
+def _list_numbers(
+    model: compose.StackSpec, parts: versions.Parts
+) -> set[tuple[str, str]]:
+    """List the numbers in commands, variables and configs, each after the name of its part."""
     known = {key: text for key, text in model.outputs.items() if isinstance(text, str)}
-    text = secret_texts.replace_placeholders(" ".join(texts), known.get)
-    return set(re.findall(r"\w+", text))
+    found = set()
+    for name, part in parts.items():
+        text = secret_texts.replace_placeholders(versions.get_text(part), known.get)
+        found |= {(name, number) for number in versions.list_numbers(text)}
+    return found

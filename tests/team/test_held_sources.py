@@ -338,6 +338,28 @@ def test_a_rollback_in_test_keeps_its_migration_from_prod(fast_lab):
     assert team.ada.must(f"{PROMOTE} --release 2 --json").json["release"] == 2
 
 
+@pytest.mark.parametrize(
+    ("code", "is_held"),
+    [("v2", True), pytest.param("v1", False, marks=pytest.mark.long)],
+)
+def test_a_reverted_variable_does_not_bring_back_promoted_code(fast_lab, code, is_held):
+    team = Team(fast_lab, STACKS)
+    team.promote("v1")
+    team.edit("web", environment={"FEATURE": "on"})
+    team.promote(code)
+    team.ada.must("rollback -s prod --yes")
+    team.edit("web", environment={})
+    team.migrations.clear()
+
+    result = team.ada.must("up -s prod --yes")
+
+    assert team.serving("prod") == {"v1"}
+    assert "v2" not in team.migrations
+    assert ("stays rolled back" in result.text) == is_held
+    team.ada.must(PROMOTE)
+    assert team.serving("prod") == {code}
+
+
 def test_a_compose_edit_does_not_end_a_rollback_in_prod(fast_lab):
     team = Team(fast_lab, STACKS)
     team.promote("v1", "v2")

@@ -220,8 +220,71 @@ def test_a_kept_image_keeps_even_an_unrecorded_port_until_it_is_configured(
     assert proxy.request(fast_lab, f"{_URL}/a") == ("notes_web:81", _LOGIN)
 
 
-@pytest.mark.long
-def test_a_new_port_and_less_protection_wait_for_the_promotion(fast_lab):
+def test_a_port_follows_the_secret_variable_that_sets_it(fast_lab):
+    ada = start(fast_lab)
+    ada.write("web.env", "PORT=81")
+    ada.compose(
+        {"web": site("web", 81) | {"env_file": "web.env"}, "wiki": site("wiki")}
+    )
+    ada.release("v2")
+
+    rollback = ada.must("rollback --yes")
+    ada.must("up --yes")
+
+    assert "The site of notes_web keeps its port, because" in rollback.text
+    assert fast_lab.running()["web"] == "v1"
+    assert proxy.request(fast_lab, _URL)[0] == "notes_web:81"
+
+
+@pytest.mark.parametrize(
+    ("entry", "is_restored"),
+    [("BIND=http://0.0.0.0:81", False), ("API=http://web:81", True), ("KEY=a81", True)],
+)
+def test_other_secret_variables_do_not_keep_a_port_from_a_rollback(entry, is_restored):
+    def make(ports, *entries):
+        spec = {"TaskTemplate": {"ContainerSpec": {"Env": ["A=1", *entries]}}}
+        spec = versions.replace_backend_ports(spec, ports)
+        return versions.make_version(spec, {}, versions.split(spec, {}))
+
+    parts = make("web=80").list_restorable(make("web=81", entry))
+
+    assert (versions.BACKEND_PORT in parts) == is_restored
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"env_file": "web.env"},
+        pytest.param({"volumes": ["./web.env:/web.conf:ro"]}, marks=pytest.mark.long),
+    ],
+)
+def test_a_kept_image_returns_to_its_default_port_without_the_override(fast_lab, keys):
+    ada = fast_lab.start({"web": site("web", 81) | keys}, {"web.env": "PORT=81"})
+    ada.set("dev", sites="true", publicPorts=[80, 443])
+    ada.git("add", "--force", "web.env")
+    ada.release("v1")
+    ada.compose({"web": site("web")})
+
+    ada.must("up --keep-images --yes")
+
+    assert proxy.request(fast_lab, _URL)[0] == "notes_web:80"
+
+
+def test_rolled_back_code_keeps_its_port_until_the_fix(fast_lab):
+    ada = start(fast_lab)
+    ada.release("v2")
+    ada.must("rollback --yes")
+    commit(ada, "v3", port=81)
+
+    ada.must("up --keep-images --yes")
+    kept = proxy.request(fast_lab, _URL)[0]
+    ada.must("up --yes")
+
+    assert kept == "notes_web:80"
+    assert proxy.request(fast_lab, _URL)[0] == "notes_web:81"
+
+
+def start_prod(fast_lab):
     stacks = ("test", "prod")
     ada = fast_lab.start({"web": site("web")}, stacks=stacks)
     for stack in stacks:
@@ -229,6 +292,26 @@ def test_a_new_port_and_less_protection_wait_for_the_promotion(fast_lab):
     commit(ada, "v1", private="/a")
     ada.must("up -s test --yes")
     ada.must("promote --from test -s prod --yes")
+    return ada
+
+
+@pytest.mark.parametrize("port", [80, pytest.param(81, marks=pytest.mark.long)])
+def test_a_newer_checkout_does_not_expose_the_promoted_code(fast_lab, port):
+    ada = start_prod(fast_lab)
+    commit(ada, "v2", port=port, private="/a")
+    ada.must("up -s test --yes")
+    commit(ada, "v3", port=81)
+
+    result = ada.must("promote --from test -s prod --yes")
+
+    assert "The compose files of notes have changed since" in result.text
+    assert fast_lab.running("prod")["web"] == "v2"
+    assert proxy.request(fast_lab, f"{_URL}/a", "prod") == (f"notes_web:{port}", _LOGIN)
+
+
+@pytest.mark.long
+def test_a_new_port_and_less_protection_wait_for_the_promotion(fast_lab):
+    ada = start_prod(fast_lab)
     commit(ada, "v2", port=81)
     ada.must("up -s test --yes")
 
@@ -237,7 +320,7 @@ def test_a_new_port_and_less_protection_wait_for_the_promotion(fast_lab):
     ada.must("promote --from test -s prod --yes")
 
     assert kept == ("notes_web:80", _LOGIN)
-    assert "To change both, run 'azure-swarm promote" in advice
+    assert "The port changes when 'azure-swarm promote" in advice
     assert proxy.request(fast_lab, f"{_URL}/a", "prod") == ("notes_web:81", set())
 
 

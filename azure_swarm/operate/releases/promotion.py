@@ -64,6 +64,12 @@ def make_promotion(
         is_detached=check_detached(stack, source),
         applications=release.applications,
         sources={digests[one]: _identify(digests[one], codes, stored) for one in built},
+        tested_ports={
+            name: version.backend_ports
+            for application, origin in release.applications.items()
+            if not origin.matches_files(stack.project.folder.resolve())
+            for name, version in record.select(release.services, application).items()
+        },
     )
 
 

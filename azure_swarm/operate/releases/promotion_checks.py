@@ -15,7 +15,7 @@ def check_checkout(
 ) -> list[str]:
     """Raise a `ToolError` if the checkout's compose files are older than a release.
 
-    Return warnings if that is possible, but not proven.
+    Return warnings if that is possible, but not proven, or if the files are newer.
     """
     root = source.project.folder.resolve()
     is_running = release is stored.find_running() and not stored.failed
@@ -29,15 +29,18 @@ def check_checkout(
         commit = own_commit if has_own_commit else release.origin.commit
         # An update that changes no service makes no release, but has tested its commit too.
         tested = [commit, *(stored.checkouts.get(name, ()) if is_running else ())]
+        subject = f"commit {commit[:10] or 'unknown'} of release {release.number}"
+        has_files = origin.matches_files(root)
         if any(origins.contains_commit(folder, one) for one in tested):
+            if not has_files:
+                warnings.append(
+                    f"The compose files of {name} have changed since {subject}. "
+                    "Check that their ports and commands suit its code."
+                )
             continue
 
-        if origin.files:
-            paths = [root / path for path in origin.files]
-            has_files = origins.hash_files(root, paths) == origin.files
-        else:
+        if not origin.files:
             has_files = all(origins.matches_commit(commit, file) for file in files)
-        subject = f"commit {commit[:10] or 'unknown'} of release {release.number}"
         is_missing = origins.is_commit_missing(folder, commit)
         if is_missing and not has_files:
             raise operate.ToolError(

@@ -132,6 +132,14 @@ def test_other_changes_wait_for_the_service(routes, old, new):
             site(rule=_TWO_HOSTS) | path("/a", "staff", _TWO_HOSTS),
             set(),
         ),
+        (site("staff"), site(rule=_NEW_HOST), {"shop_web"}),
+        (site("staff"), site("staff", _NEW_HOST), set()),
+        (path("/a", "staff"), site(rule=_NEW_HOST), {"shop_web"}),
+        (
+            path("/a", "staff"),
+            site(rule=_NEW_HOST) | path("/a", "staff", _NEW_HOST),
+            set(),
+        ),
     ],
 )
 def test_only_a_lost_kind_of_protection_exposes_a_service(routes, old, new, exposed):
