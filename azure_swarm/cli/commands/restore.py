@@ -263,7 +263,7 @@ async def attach(
 
 
 async def _list_services(client: SwarmClient, names: Sequence[str]) -> list[ApiObject]:
-    services = await client.request("GET", "/services")
+    services = await client.list_services()
     return [service for service in services if service["Spec"]["Name"] in names]
 
 

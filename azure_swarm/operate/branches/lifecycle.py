@@ -16,7 +16,6 @@ from azure_swarm.operate.health import deployed, endpoints, site_checks, site_pr
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 from azure_swarm.sites import branches
@@ -61,22 +60,19 @@ class Update:
 
     def create_volumes(self, fill: Filler | None) -> None:
         """Create the preview environment's missing volumes, using `fill` to add data if given."""
-        stack = self._stack
         prefix = isolation.make_volume_prefix(self._branch.name)
 
-        async def create(hosts: Hosts) -> None:
-            own = files.Files(hosts, self._host, self._branch.name)
+        async def create(client: SwarmClient) -> None:
+            own = files.Files(client.hosts, self._host, self._branch.name)
             if fill is not None:
                 present = await own.list_folders()
                 new = sorted(self._branch.volumes.difference(present))
                 originals = [volume.removeprefix(prefix) for volume in new]
-                host = HostDisk(
-                    SwarmClient(hosts, stack.swarm.managers), self._host, prefix
-                )
+                host = HostDisk(client, self._host, prefix)
                 await fill(host, prefix, originals)
             await own.create_folders(self._branch.volumes)
 
-        stack.connect(create)
+        self._stack.ask_swarm(create)
 
     def deploy(self) -> None:
         """Deploy the preview environment's services and routes, and remove obsolete objects."""

@@ -42,7 +42,7 @@ class ServiceLogs:
         known: set[str] = set()
         with contextlib.suppress(operate.OptionError, kit.ResourceError, TimeoutError):
             async with asyncio.timeout(_MANAGER_SECONDS):
-                known = await self._client.index_services()
+                known = set(await self._client.index_services())
             return tasks.choose_service(self._stack, name, known)
 
         on_hosts = await asyncio.gather(*(logs.list_services() for logs in self._logs))

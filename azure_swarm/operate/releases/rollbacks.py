@@ -74,7 +74,7 @@ class Rollback:
                 lambda volume: volume.service in self._steps,
             )
             client = self._open(hosts).get()
-            for service in map(Service, await client.request("GET", "/services")):
+            for service in map(Service, await client.list_services()):
                 if step := self._steps.get(service.name):
                     spec = versions.replace_image(service.source, step.image)
                     login = state.find_pull_login(self._stack.export, step.image)

@@ -68,10 +68,8 @@ def run(stack, action, name="", backup=""):
 
 
 def list_owners(stack):
-    def ask(hosts):
-        return objects.list_all(lifecycle._make_client(stack, hosts))
-
-    owners = [names.get_stack(item.labels) for item in stack.connect(ask)]
+    found = stack.ask_swarm(objects.list_all)
+    owners = [names.get_stack(item.labels) for item in found]
     return sorted(filter(None, owners))
 
 
@@ -178,9 +176,7 @@ def test_a_name_that_the_stack_has_is_refused(provider, tmp_path, name, host, re
     file.write_text(json.dumps({"services": {"web": web}}))
     read = isolation.read(name, {"blog": str(file)}, variables={}, secrets={})
     stack = open_dev(provider)
-    found = stack.connect(
-        lambda hosts: objects.list_all(lifecycle._make_client(stack, hosts))
-    )
+    found = stack.ask_swarm(objects.list_all)
 
     with pytest.raises(operate.ToolError, match=refusal):
         lifecycle.refuse_clashes(stack, read, found)
