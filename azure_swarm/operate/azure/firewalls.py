@@ -36,10 +36,6 @@ class Firewall(abc.ABC):
     def list_temporary_rules(self) -> list[temporary_rules.TemporaryRule]:
         """List the temporary firewall rules, including expired rules."""
 
-    def list_doors(self) -> list[temporary_rules.TemporaryRule]:
-        """The former name of `list_temporary_rules`, kept for existing callers."""
-        return self.list_temporary_rules()
-
     @abc.abstractmethod
     async def open(self, door: temporary_rules.TemporaryRule) -> None:
         """Add a temporary firewall rule, or renew its lease."""

@@ -72,10 +72,6 @@ def explain_stopped_hosts(stack: Stack) -> Iterator[None]:
         raise
 
 
-# The former name, kept for existing callers.
-explain_silence = explain_stopped_hosts
-
-
 def list_stopped(stack: Stack, machines: Mapping[str, str]) -> list[str]:
     """List the names of the stopped machines. `machines` maps names to ids."""
     if not machines:

@@ -336,7 +336,7 @@ def test_no_request_disturbs_a_change_that_is_under_way(world, monkeypatch):
 
 def test_a_run_takes_the_next_priority_if_another_comes_first(world):
     async def open_after_another(firewall):
-        if not firewall.list_doors():
+        if not firewall.list_temporary_rules():
             await asyncio.to_thread(world.leave_door, 60)
         await firewall.open(
             temporary_rules.TemporaryRule(ADDRESS, "second", datetime.datetime.max)

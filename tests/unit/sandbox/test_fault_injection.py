@@ -124,9 +124,11 @@ async def open_and_close_doors(manager):
     door = temporary_rules.TemporaryRule(home.CLIENT_ADDRESS, "run", until)
     for firewall in (f"{azure.NETWORK}/networkSecurityGroups/nsg", _REGISTRY):
         await firewalls.change(manager, firewall, lambda found: found.open(door))
-        assert (await firewalls.find(manager, firewall)).list_doors() == [door]
+        assert (await firewalls.find(manager, firewall)).list_temporary_rules() == [
+            door
+        ]
         await firewalls.change(manager, firewall, lambda found: found.close([door]))
-        assert (await firewalls.find(manager, firewall)).list_doors() == []
+        assert (await firewalls.find(manager, firewall)).list_temporary_rules() == []
 
 
 async def send_all():
