@@ -5,6 +5,7 @@ import pathlib
 
 from azure_swarm.operate import clouds, projects, stacks
 from azure_swarm.operate.stack import pulumi_cli
+from tests.doubles import memory_swarm, virtual_time
 
 PROJECT = projects.Project(pathlib.Path(__file__).resolve().parents[2])
 SANDBOX = clouds.Sandbox(PROJECT)
@@ -20,8 +21,12 @@ _EMPTY_OUTPUTS = {
 }
 
 
-def open_stack(pulumi, cloud=SANDBOX, connect=stacks.connect_over_ssh, project=PROJECT):
-    """Return what a command gets. `pulumi` may be real, too."""
+def _reach_no_host(_access, work):
+    return virtual_time.run(work(memory_swarm.Machines()))
+
+
+def open_stack(pulumi, cloud=SANDBOX, connect=_reach_no_host, project=PROJECT):
+    """Return what a command gets. `pulumi` may be real. By default, no host is reachable."""
     return stacks.Stack(project, pulumi.stack, cloud, pulumi=pulumi, connect=connect)
 
 
