@@ -18,6 +18,7 @@ from tests.doubles import memory_swarm
 from tests.team import lab as labs
 
 JUMP = "net-jump"
+_GROUP = "notes-dev-net"
 
 
 class Outages:
@@ -48,6 +49,7 @@ class Outages:
         monkeypatch.setattr(clouds.Azure, "list_stopped", self._list_stopped)
         monkeypatch.setattr(driver.Driver, "start_machines", self._start)
         monkeypatch.setattr(driver.Driver, "stop_machines", self._stop)
+        monkeypatch.setattr(clouds.Azure, "start", self._wake)
         monkeypatch.setattr(openssh, "run", self._run_ssh)
         self._support_doctor(monkeypatch)
 
@@ -55,7 +57,7 @@ class Outages:
         """Return Azure's record of a host's VM."""
         (record,) = [
             record
-            for record in self._records.list_of(topology.MACHINE)
+            for record in self._list_own(topology.MACHINE)
             if _get_host(record.id) == name
         ]
         return record
@@ -106,7 +108,7 @@ class Outages:
         self.delete_disk()
         for host in list(self.machines.all):
             self.delete(host_names.strip_generation(host))
-        for record in self._records.list_in("notes-dev-net"):
+        for record in self._records.list_in(_GROUP):
             self._records.remove(record.id)
 
     def fill_disk(self):
@@ -116,22 +118,31 @@ class Outages:
     def lock(self, name):
         """Restart the engine of a manager with autolock."""
         self.machines.restart(self.find_record(name).name)
-        self._lab.wait_for(self._let_managers_notice())
+        self.settle()
 
-    def expire(self, name):
-        """Stop a host until its swarm certificate has expired."""
-        self.stop(name)
-        self.machines.expire(self.find_record(name).name)
+    def expire(self):
+        """Stop all hosts of the swarm until their certificates have expired."""
+        for host in self.machines.all:
+            self.stopped.add(host_names.strip_generation(host))
+            self.machines.stop(host)
+            self.machines.expire(host)
+
+    def settle(self):
+        """Let the swarm notice what has happened."""
+        self._lab.wait_for(self._let_managers_notice())
 
     @property
     def disk(self):
         """Azure's record of the data disk."""
-        (record,) = self._records.list_of(topology.DISK)
+        (record,) = self._list_own(topology.DISK)
         return record
 
     @property
     def _records(self):
         return store.Store(self._lab._records)
+
+    def _list_own(self, token):
+        return [one for one in self._records.list_in(_GROUP) if one.token == token]
 
     def _support_doctor(self, monkeypatch):
         """Let hosts return health reports, and skip the checks that need a network."""
@@ -155,7 +166,7 @@ class Outages:
 
     def _run_ssh(self, _environment, host, command):
         self._lab.wait_for(self._run_swarm_command(host, command))
-        self._lab.wait_for(self._let_managers_notice())
+        self.settle()
         return 0
 
     async def _run_swarm_command(self, host, command):
@@ -185,7 +196,7 @@ class Outages:
         host = self.find_record(name).name
         if host in self.machines.all:
             self.machines.stop(host)
-        self._lab.wait_for(self._let_managers_notice())
+        self.settle()
 
     async def _let_managers_notice(self):
         for _ in range(3 * memory_swarm.NOTICE_STEPS):
@@ -205,6 +216,9 @@ class Outages:
 
     def _list_stopped(self, ids):
         return [machine for machine in ids if _get_host(machine) in self.stopped]
+
+    def _wake(self, ids):
+        self._lab.wait_for(self._start(ids))
 
     async def _start(self, ids):
         for machine in ids:

@@ -1,4 +1,4 @@
-"""The runbooks for a data disk, an environment or a state that was lost outside Pulumi."""
+"""What commands refuse and advise after the data disk was deleted outside Pulumi."""
 
 import json
 import re
@@ -11,6 +11,7 @@ from tests.team import outages
 from tests.team.data_story import ON_WORKER, UP, Story, service
 
 _DELETED = "The data disk has been deleted."
+_DELETIONS = [outages.Outages.delete_group, outages.Outages.delete_disk]
 _REFRESH = "refresh --force --yes"
 _PLAIN_UP = "up -s dev --yes --skip-preview"
 
@@ -25,36 +26,17 @@ def list_sources(lab):
     return [disk.inputs["creationData"].get("sourceResourceId") for disk in disks]
 
 
-def delete_disk(story, _hosts=None):
-    async def detach():
-        story.volumes.detach()
-
-    story.lab.wait_for(detach())
-    story.volumes.disk.clear()
-    records = store.Store(story.lab._records)
-    (disk,) = records.list_of(topology.DISK)
-    records.remove(disk.id)
-
-
-def delete_group(story, hosts):
-    delete_disk(story)
-    hosts.delete("manager-0")
-    records = store.Store(story.lab._records)
-    for record in records.list_in("notes-dev-net"):
-        records.remove(record.id)
-
-
 def find_source(story):
     return story.ada.must("backups").last.removeprefix("storageSource: ")
 
 
-@pytest.mark.parametrize("delete", variations.sample([delete_group, delete_disk], 2))
+@pytest.mark.parametrize("delete", variations.sample(_DELETIONS, 2))
 def test_a_deleted_disk_is_recreated_from_its_backup(fast_lab, monkeypatch, delete):
     story = deploy(fast_lab)
     (backup,) = story.ada.must("backup --json").json
     assert "Snapshot before-up" in story.up(db=service("data:/data", image="box:2"))
     assert find_source(story) == backup["id"]
-    delete(story, outages.Outages(fast_lab, monkeypatch))
+    delete(outages.Outages(fast_lab, monkeypatch))
 
     assert _DELETED in story.ada.run("doctor --json").json["findings"][0]["why"]
     assert _DELETED in story.ada.run("recover --yes").last
@@ -81,13 +63,13 @@ def test_a_deleted_disk_is_recreated_from_its_backup(fast_lab, monkeypatch, dele
     ],
 )
 def test_a_change_of_a_deleted_disk_does_not_create_it_again(
-    request, fixture, settings
+    request, monkeypatch, fixture, settings
 ):
     """Azure has one request for creating and for updating a disk."""
     lab = request.getfixturevalue(fixture)
     story = deploy(lab)
     (backup,) = story.ada.must("backup --json").json
-    delete_disk(story)
+    outages.Outages(story.lab, monkeypatch).delete_disk()
     story.ada.set("dev", storageSource=backup["id"], **settings)
 
     refusal = story.ada.pulumi(_PLAIN_UP).text
@@ -101,9 +83,9 @@ def test_a_change_of_a_deleted_disk_does_not_create_it_again(
     assert list_sources(lab) == [backup["id"]]
 
 
-def test_an_empty_disk_needs_consent_for_each_volume(fast_lab):
+def test_an_empty_disk_needs_consent_for_each_volume(fast_lab, monkeypatch):
     story = Story(fast_lab, db=service("data:/data", "logs:/logs"))
-    delete_disk(story)
+    outages.Outages(story.lab, monkeypatch).delete_disk()
     assert "volumes in allowDataLoss" in story.ada.run("recover --yes").last
     story.ada.must(_REFRESH)
     story.ada.set("dev", allowDataLoss=["notes_logs"])
@@ -117,21 +99,23 @@ def test_an_empty_disk_needs_consent_for_each_volume(fast_lab):
 
 
 @pytest.mark.long
-def test_the_volumes_of_a_deleted_disk_do_not_start_empty_on_a_host(fast_lab):
+def test_the_volumes_of_a_deleted_disk_do_not_start_empty_on_a_host(
+    fast_lab, monkeypatch
+):
     cache = service("cache:/data", deploy=ON_WORKER)
     story = Story(fast_lab, {"workers": "1"}, db=service("data:/data"), cache=cache)
-    delete_disk(story)
+    outages.Outages(story.lab, monkeypatch).delete_disk()
     story.ada.must(_REFRESH)
 
     assert _DELETED in story.refuse()
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("delete", [delete_disk, delete_group])
+@pytest.mark.parametrize("delete", _DELETIONS)
 def test_an_update_that_refreshes_creates_no_empty_disk(lab, monkeypatch, delete):
     story = deploy(lab)
     (backup,) = story.ada.must("backup --json").json
-    delete(story, outages.Outages(lab, monkeypatch))
+    delete(outages.Outages(lab, monkeypatch))
 
     assert story.ada.pulumi(f"{_PLAIN_UP} --refresh").code != 0
     story.ada.must(_REFRESH)
@@ -171,20 +155,3 @@ def test_the_state_of_a_killed_first_up_or_down_is_not_refused(lab, missing):
 
     with story.keeping():
         story.up()
-
-
-@pytest.mark.long
-def test_a_new_stack_takes_over_the_disk_of_a_stack_without_state(lab):
-    story = deploy(lab)
-    (disk,) = store.Store(lab._records).list_of(topology.DISK)
-    story.ada.must("pulumi stack rm --force --yes --preserve-config")
-
-    settings = (story.ada.folder / "deploy/Pulumi.dev.yaml").read_text()
-    settings = re.sub("(encryptionsalt|encryptedkey):.*", "", settings)
-    story.ada.write("deploy/Pulumi.dev2.yaml", settings)
-    story.ada.must("pulumi stack init dev2 --no-select")
-    story.ada.set("dev2", storageSource=disk.id)
-    story.ada.must("up -s dev2 --yes")
-
-    assert set(list_sources(lab)) == {None, disk.id}
-    assert lab.tasks("notes_db", "dev2")
