@@ -6,11 +6,10 @@ https://learn.microsoft.com/rest/api/compute/usage/list
 
 import asyncio
 import dataclasses
-import json
-import subprocess
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from azure_swarm import lookups
 from azure_swarm.arm import sizes
 
 _PROVIDER = "/subscriptions/{subscription}/providers/Microsoft.Compute"
@@ -232,21 +231,14 @@ async def ask(location: str, subscription: str = "") -> Offers | None:
             free = usage["limit"] - usage["currentValue"]
             quotas[name] = Quota(title, free)
         return Offers(location, machine_sizes, quotas)
-    except (OSError, subprocess.SubprocessError, ValueError, KeyError, TypeError):
+    except (ValueError, KeyError, TypeError):
         return None
 
 
 def _fetch_list(url: str) -> list[Any]:
-    """Return the list that Azure answers with."""
-    command = ["az", "rest", "--url", url, "--output", "json"]
-    done = subprocess.run(
-        command,
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        check=True,
-        timeout=_ASK_SECONDS,
-    )
-    return list(json.loads(done.stdout)["value"])
+    """Return the list that Azure answers with, or raise a `TypeError` without an answer."""
+    page = lookups.az("rest", "--url", url, seconds=_ASK_SECONDS)
+    return list(page["value"])
 
 
 def _read_size(sku: Mapping[str, Any]) -> Size:

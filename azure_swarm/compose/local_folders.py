@@ -105,17 +105,13 @@ def _ask_git(path: pathlib.Path) -> list[pathlib.Path] | None:
 def _list_files(folder: pathlib.Path, *arguments: str) -> list[pathlib.Path] | None:
     """Return the paths that `git ls-files --others` prints, or None if it fails."""
     # Imported here because most files do not need it, and imports take most of the time.
-    import subprocess
+    from azure_swarm import lookups
 
-    # A repository could name a program as its monitor.
-    git = ["git", "--literal-pathspecs", "-c", "core.fsmonitor=false"]
     listing = ["ls-files", "-z", "--others", "--exclude-standard"]
-    command = [*git, *listing, *arguments]
-    try:
-        done = subprocess.run(command, cwd=folder, capture_output=True, check=True)
-    except (OSError, subprocess.CalledProcessError):
+    output = lookups.git(folder, "--literal-pathspecs", *listing, *arguments)
+    if output is None:
         return None
-    return [folder / name for name in os.fsdecode(done.stdout).split("\0") if name]
+    return [folder / name for name in os.fsdecode(output).split("\0") if name]
 
 
 def join_names(files: list[pathlib.Path], folder: pathlib.Path) -> str:

@@ -5,8 +5,9 @@ import datetime
 import hashlib
 import os
 import pathlib
-import subprocess
 from collections.abc import Iterable, Mapping, Sequence
+
+from azure_swarm import lookups
 
 
 @dataclasses.dataclass(frozen=True)
@@ -42,7 +43,7 @@ def read_checkout(folder: pathlib.Path) -> Origin:
     return Origin(
         time=f"{datetime.datetime.now(datetime.UTC):%Y-%m-%dT%H:%M:%S}.000Z",
         commit=_ask_git(folder, "rev-parse", "HEAD"),
-        dirty=bool(_ask_git(folder, "--no-optional-locks", "status", "--porcelain")),
+        dirty=bool(_ask_git(folder, "status", "--porcelain")),
         person=person or os.environ.get("USER", ""),
     )
 
@@ -89,8 +90,8 @@ def contains_commit(folder: pathlib.Path, commit: str) -> bool:
 
 def _has_changes(path: pathlib.Path) -> bool:
     folder = path if path.is_dir() else path.parent
-    options = ["--no-optional-locks", "--literal-pathspecs"]
-    return bool(_ask_git(folder, *options, "status", "--porcelain", "--", str(path)))
+    status = ["--literal-pathspecs", "status", "--porcelain"]
+    return bool(_ask_git(folder, *status, "--", str(path)))
 
 
 def is_commit_missing(folder: pathlib.Path, commit: str) -> bool:
@@ -105,12 +106,5 @@ def is_commit_missing(folder: pathlib.Path, commit: str) -> bool:
 
 def _ask_git(folder: pathlib.Path, *words: str) -> str:
     """Return git's output; empty if git fails or is not installed."""
-    try:
-        output = subprocess.check_output(
-            ["git", *words],
-            cwd=folder,
-            stderr=subprocess.DEVNULL,
-        )
-    except (OSError, subprocess.CalledProcessError):
-        return ""
+    output = lookups.git(folder, *words) or b""
     return output.decode(errors="replace").strip()

@@ -3,10 +3,9 @@
 import os
 import pathlib
 import re
-import subprocess
 from collections.abc import Iterable, Sequence
 
-from azure_swarm import compose, operate, user_files
+from azure_swarm import compose, lookups, operate, user_files
 from azure_swarm.compose import dockerfiles, dockerignore, local_folders
 
 Lines = dict[pathlib.Path, list[str]]
@@ -27,12 +26,8 @@ _LOCAL = (
 def ask_git(folder: pathlib.Path, *arguments: str) -> str:
     """Return what git prints; nothing if it fails or is missing."""
     # What only this user ignores, colleagues would commit.
-    command = ["git", "-c", f"core.excludesFile={os.devnull}", *arguments]
-    try:
-        done = subprocess.run(command, cwd=folder, capture_output=True, check=True)
-    except (OSError, subprocess.CalledProcessError):
-        return ""
-    return os.fsdecode(done.stdout).strip()
+    output = lookups.git(folder, "-c", f"core.excludesFile={os.devnull}", *arguments)
+    return os.fsdecode(output or b"").strip()
 
 
 def list_private(project: compose.Project) -> list[pathlib.Path]:

@@ -3,9 +3,9 @@
 import hashlib
 import os
 import pathlib
-import subprocess
 from collections.abc import Collection, Iterator, Sequence
 
+from azure_swarm import lookups
 from azure_swarm.components import inputs
 from azure_swarm.compose import dockerignore, errors, local_folders
 
@@ -90,11 +90,7 @@ def list_untracked(context: pathlib.Path, dockerfile: pathlib.Path) -> list[str]
 
 def _list_tracked(folder: pathlib.Path) -> set[str]:
     """List the files that git tracks in a folder, and their parent folders."""
-    command = ["git", "ls-files", "-z", "--recurse-submodules"]
-    try:
-        output = subprocess.check_output(command, cwd=folder, stderr=subprocess.DEVNULL)
-    except (OSError, subprocess.CalledProcessError):
-        return set()
+    output = lookups.git(folder, "ls-files", "-z", "--recurse-submodules") or b""
     tracked: set[str] = set()
     for path in os.fsdecode(output).split("\0"):
         while path and path not in tracked:

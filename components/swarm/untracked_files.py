@@ -6,10 +6,9 @@ Another clone does not have such a file, or has it with other values.
 import os
 import pathlib
 import shlex
-import subprocess
 from collections.abc import Iterator, Sequence
 
-from azure_swarm import compose, defaults, hints, wording
+from azure_swarm import compose, defaults, hints, lookups, wording
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm import env_values
 from azure_swarm.compose import env_sources
@@ -100,9 +99,6 @@ def _is_text(file: pathlib.Path) -> bool:
 
 def is_tracked(file: pathlib.Path) -> bool:
     """True if the repository that contains a file, or a link's target, tracks it."""
-    folder, name = os.path.split(os.path.realpath(file))
-    command = ["git", "--literal-pathspecs", "ls-files", "--error-unmatch", "--", name]
-    try:
-        return subprocess.run(command, cwd=folder, capture_output=True).returncode == 0
-    except OSError:
-        return False
+    target = pathlib.Path(os.path.realpath(file))
+    arguments = ["--literal-pathspecs", "ls-files", "--", target.name]
+    return bool(lookups.git(target.parent, *arguments))

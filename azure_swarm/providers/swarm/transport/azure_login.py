@@ -6,14 +6,13 @@ not pass those settings to other providers.
 """
 
 import enum
-import json
 import os
 import pathlib
-import subprocess
 import urllib.parse
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
+from azure_swarm import lookups
 from azure_swarm.providers import kit
 
 if TYPE_CHECKING:
@@ -105,22 +104,10 @@ def find_host(login: Login, subscription: str) -> str:
     return host if "://" in host else f"https://{host}"
 
 
-def _read_account(subscription: str) -> dict[str, str] | None:
+def _read_account(subscription: str) -> Any:
     """Return `az account show` for a subscription (the default if empty), or None on failure."""
-    command = ["az", "account", "show", "--output", "json"]
-    if subscription:
-        command += ["--subscription", subscription]
-    try:
-        done = subprocess.run(
-            command,
-            capture_output=True,
-            timeout=_CLI_SECONDS,
-            check=True,
-        )
-        account: dict[str, str] = json.loads(done.stdout)
-    except (OSError, subprocess.SubprocessError, ValueError):
-        return None
-    return account
+    options = ["--subscription", subscription] if subscription else []
+    return lookups.az("account", "show", *options, seconds=_CLI_SECONDS)
 
 
 def make_credential(

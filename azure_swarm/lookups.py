@@ -1,0 +1,38 @@
+"""Asks git and the Azure CLI for facts that the caller can do without.
+
+A lookup returns None if its program is missing or fails. Calls that must succeed are in
+`operate/programs.py`.
+"""
+
+import json
+import pathlib
+import subprocess
+from typing import Any
+
+
+def git(folder: pathlib.Path, *arguments: str) -> bytes | None:
+    """Return the output of a git command, without locking the repository's index."""
+    # A repository could name a program as its monitor.
+    options = ["--no-optional-locks", "-c", "core.fsmonitor=false"]
+    return _read(["git", "-C", str(folder), *options, *arguments])
+
+
+def az(*arguments: str, seconds: float) -> Any:
+    """Return the JSON output of the Azure CLI, if it responds in time."""
+    output = _read(["az", *arguments, "--output", "json"], seconds)
+    try:
+        return json.loads(output or "null")
+    except ValueError:
+        return None
+
+
+def _read(command: list[str], seconds: float | None = None) -> bytes | None:
+    try:
+        return subprocess.check_output(
+            command,
+            stdin=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            timeout=seconds,
+        )
+    except (OSError, subprocess.SubprocessError):
+        return None
