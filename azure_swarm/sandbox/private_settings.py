@@ -24,7 +24,7 @@ _MENTION = re.compile(rf"\bsecure\b|{_DIGESTS}")
 class PrivateSettings:
     """The sandbox's own values for one stack file.
 
-    The methods raise a `YAMLError` if a text is not valid.
+    Most methods raise a `YAMLError` if a text is not valid.
     """
 
     def __init__(self, mirrored_file: pathlib.Path) -> None:
@@ -39,6 +39,17 @@ class PrivateSettings:
     def affects(self, text: str) -> bool:
         """True if the sandbox or this text may have a private value."""
         return bool(self._own or _MENTION.search(text))
+
+    def are_equivalent(self, first: str, second: str) -> bool:
+        """True if two texts are equal, or are valid and give Pulumi the same settings."""
+        try:
+            return first == second or self._interpret(first) == self._interpret(second)
+        except (yaml.YAMLError, ValueError):
+            return False
+
+    def _interpret(self, text: str) -> dict[Path, object]:
+        values = self._parse(text).values
+        return {path: _interpret_value(path, value) for path, value in values.items()}
 
     def adopt(self, original: str, last: str) -> None:
         """Keep the sandbox's values in `last`, the mirror's previous text.
@@ -124,6 +135,18 @@ class PrivateSettings:
 def _unquote(text: str) -> object:
     """Return a value without its quotes, which Pulumi changes whenever it saves a file."""
     return yaml.load(text, yaml.BaseLoader)
+
+
+def _interpret_value(path: Path, text: str) -> object:
+    """Return what Pulumi keeps of a value: types matter only inside a map or a list."""
+    written = _unquote(text)
+    typed = yaml.safe_load(text)
+    is_nested = len(path) > 2
+    if is_nested or not isinstance(written, str):
+        return written, typed
+    if isinstance(typed, float):
+        return str(typed).removesuffix(".0")
+    return written.lower() if isinstance(typed, bool) else written
 
 
 def _is_digest(path: Path) -> bool:

@@ -209,8 +209,10 @@ def synchronize_file(project: pathlib.Path, name: str) -> None:
     private = private_settings.PrivateSettings(project / name)
     yours = make_copy(private, original, last)
     pulumis = without_secrets(copy).rstrip("\n")
+    # Pulumi reformats the whole file even if it only adds the salt.
+    is_changed = not private.are_equivalent(last, pulumis)
 
-    if pulumis != last and yours == last:
+    if is_changed and yours == last:
         if private.affects(original + pulumis):
             changed = private.take_changes(original, last, pulumis)
         else:
@@ -218,7 +220,7 @@ def synchronize_file(project: pathlib.Path, name: str) -> None:
         edit = functools.partial(change, encode(original), encode(changed or "\n"))
         user_files.edit(get_original() / name, edit)
         yours = make_copy(private, changed, pulumis)
-    elif last and pulumis not in (last, yours):
+    elif is_changed and last and pulumis != yours:
         print(
             f"azure-swarm: You and Pulumi changed {name} at the same time. "
             "Your edit was kept, and Pulumi's change was discarded.",

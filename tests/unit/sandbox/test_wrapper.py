@@ -158,6 +158,59 @@ def test_a_last_line_without_a_newline_stays_a_line(wrapper, tmp_path):
     ).read_text() == "config: {a: b}\nencryptionsalt: v1:s"
 
 
+@pytest.mark.parametrize(
+    ("written", "saved"),
+    [
+        ("sites: true", 'sites: "true"'),
+        ("sites: True", 'sites: "true"'),
+        ("workers: 3", 'workers: "3"'),
+        ("budget: 9.50", 'budget: "9.5"'),
+        ("domain:", 'domain: ""'),
+        ("zones: [ 1, 'a' ]", "zones: [1, a]"),
+    ],
+)
+def test_settings_that_pulumi_only_respells_stay(wrapper, tmp_path, written, saved):
+    file = tmp_path / "checkout/Pulumi.dev.yaml"
+    file.write_text(f"config:\n\n  {written}\n")
+    write_pulumi(f"echo 'config: {{{saved}}}' >Pulumi.dev.yaml", tmp_path)
+
+    wrapper.main()
+    wrapper.main()
+
+    assert file.read_text() == f"config:\n\n  {written}\n"
+
+
+@pytest.mark.parametrize(
+    ("written", "saved"),
+    [
+        ("sites: true", 'sites: "false"'),
+        ("sites: yes", 'sites: "true"'),
+        ("tag: 1.10", 'tag: "1.10"'),
+        ("variables: {TAG: 3.0}", 'variables: {TAG: "3.0"}'),
+    ],
+)
+def test_a_slightly_different_value_is_copied_back(wrapper, tmp_path, written, saved):
+    file = tmp_path / "checkout/Pulumi.dev.yaml"
+    file.write_text(f"config: {{{written}}}\n")
+    write_pulumi(f"echo 'config: {{{saved}}}' >Pulumi.dev.yaml", tmp_path)
+
+    wrapper.main()
+
+    assert file.read_text() == f"config: {{{saved}}}\n"
+
+
+def test_an_edit_does_not_conflict_with_new_quotes(wrapper, tmp_path, capsys):
+    file = tmp_path / "checkout/Pulumi.dev.yaml"
+    file.write_text("config: {a: 1}\n")
+    save = """echo 'config: {a: "1"}' >Pulumi.dev.yaml"""
+    write_pulumi(f"{save}; echo 'config: {{a: 2}}' >{file}", tmp_path)
+
+    wrapper.main()
+
+    assert file.read_text() == "config: {a: 2}\n"
+    assert capsys.readouterr().err == ""
+
+
 def test_an_edit_during_a_command_stays(wrapper, tmp_path, monkeypatch):
     file = tmp_path / "checkout/Pulumi.dev.yaml"
 
