@@ -90,11 +90,12 @@ def test_the_summary_shows_rollouts_and_errors_and_keeps_stdout_for_the_urls(lab
     ada = start(lab, {})
 
     deployed = ada.must("branch up pr-1 --json")
-    ada.code("broken")
+    ada.code("v2")
+    lab.fails = lambda _container: True
     failed = ada.run("branch up pr-1")
 
     assert deployed.json["name"] == "pr-1"
-    assert "Rollout   pr-1_web: created" in deployed.text
+    assert "Rollout   pr-1_web: deployed" in deployed.text
     assert "pulumi:pulumi:Stack" not in deployed.text
     assert (failed.code, failed.stdout) == (1, "")
     assert "The update failed.\n  Service 'pr-1_web' failed" in failed.text

@@ -26,7 +26,7 @@ _STAGES = {
     tokens.READY: ("Host", "booted"),
     tokens.NODE: ("Host", "joined the swarm"),
     tokens.DISK: ("Data disk", "attached"),
-    tokens.SERVICE: ("Rollout", "created"),
+    tokens.SERVICE: ("Rollout", "deployed"),
 }
 _REMOVALS = {
     catalogue.MACHINE: "VM deleted",
@@ -96,6 +96,8 @@ def _is_routine(step: events.Step, is_destroy: bool) -> bool:
 
     The result of the update counts these steps, and does not list them.
     """
+    if step.token.startswith("pulumi:providers:"):
+        return True
     if step.token in _REMOVALS or not state.is_ours(step.urn):
         return False
     if step.token in _STAGES:
