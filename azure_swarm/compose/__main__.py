@@ -426,6 +426,7 @@ def _describe(item: Any) -> dict[str, Any]:
     if not isinstance(item, errors.ComposeError):
         fields = dataclasses.asdict(item)
         fields.pop("is_preview_only", None)
+        fields.pop("unset_variable", None)
         return fields
     return {
         "file": item.file,

@@ -236,14 +236,19 @@ def read_dotenv(
             text = f"{name} {refusal.text}"
             raise errors.FileError(file, text, line, (), refusal.missing) from refusal
         variables[name] = secret_texts.SecretText(value)
-        for reason in reasons:
-            notices.append(model.Notice(str(file), line, "", name, reason))
+        for reason, unset in reasons:
+            notices.append(
+                model.Notice(str(file), line, "", name, reason, unset_variable=unset)
+            )
 
 
 def _read_value(
     match: re.Match[str], known: Mapping[str, str]
-) -> tuple[str, list[str]]:
-    """Return the value that `_VALUE` has matched, and why it may not be what was meant."""
+) -> tuple[str, list[tuple[str, str]]]:
+    """Return the value that `_VALUE` has matched, and why it may not be what was meant.
+
+    Each reason comes with the unset variable that it names, if any.
+    """
     reasons = []
     quote = match[1]
     if quote:
@@ -251,7 +256,7 @@ def _read_value(
     else:
         written = match["plain"].rstrip()
     if character := characters.find_pasted(written):
-        reasons.append(characters.explain_pasted(character))
+        reasons.append((characters.explain_pasted(character), ""))
     if quote == "'":
         return written, reasons
     if quote == '"':
@@ -262,12 +267,13 @@ def _read_value(
     for name in unset:
         # Without braces, the name is most likely the rest of a password.
         if f"${{{name}}}" in written:
-            reasons.append(interpolation.describe_unset(name))
+            reasons.append((interpolation.describe_unset(name), name))
         else:
-            reasons.append(
+            reason = (
                 "loses the text after a $, which is read as a variable that is not set. "
                 "Write $$, or put the value in single quotes"
             )
+            reasons.append((reason, ""))
     return value, reasons
 
 

@@ -74,6 +74,10 @@ class Refusal(Exception):
         self.missing = missing
 
 
+class OutsideProject(Refusal):
+    """A path leaves the project's folder, and `allow_outside` is not set."""
+
+
 @contextlib.contextmanager
 def under(*path: str | int) -> Iterator[None]:
     """Prefix the path of a refusal that is raised inside the block."""

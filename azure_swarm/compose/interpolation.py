@@ -71,12 +71,6 @@ def describe_unset(name: str) -> str:
     return f"uses the variable {name}, which is not set"
 
 
-def find_described(reason: str) -> str | None:
-    """Return the variable that a predicate of `describe_unset` names."""
-    match = re.fullmatch(describe_unset(r"(\w+)"), reason)
-    return match[1] if match else None
-
-
 def list_unset(raw: Any, environment: Mapping[str, str]) -> list[str]:
     """List the variables in a value of a file that are not set and have no default."""
     matches = _WITHOUT_DEFAULT.finditer(raw) if isinstance(raw, str) else ()

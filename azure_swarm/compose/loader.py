@@ -427,7 +427,8 @@ class _Loader:
         def replace(path: errors.Path, text: str) -> str:
             def on_unset(name: str) -> None:
                 if not self._options.stored.is_encrypted:
-                    self._warn(document, path, interpolation.describe_unset(name))
+                    reason = interpolation.describe_unset(name)
+                    self._warn(document, path, reason, unset_variable=name)
 
             try:
                 replaced = interpolation.replace_variables(
@@ -473,10 +474,18 @@ class _Loader:
         path: errors.Path,
         reason: str,
         is_harmless: bool = False,
+        unset_variable: str = "",
     ) -> None:
         file = str(document.file)
         line = document.line_of(path)
-        notice = model.Notice.at(file, line, path, reason, is_harmless=is_harmless)
+        notice = model.Notice.at(
+            file,
+            line,
+            path,
+            reason,
+            is_harmless=is_harmless,
+            unset_variable=unset_variable,
+        )
         self._notices.append(notice)
 
     def _extend(

@@ -118,7 +118,7 @@ def _replace_mount(
     except errors.Refusal as refusal:
         if not written.startswith("~"):
             raise
-        raise errors.Refusal(
+        raise errors.OutsideProject(
             "must be a named volume for data, or a path beside this file for code or "
             "configuration, since ~ is your home directory on this machine, "
             f"from which no files are deployed {wording.spell(sections.UNLESS_ALLOWED)}; "

@@ -82,6 +82,8 @@ class Notice:
     """True if it means neither downtime, data loss, exposure nor a failed deployment."""
     is_preview_only: bool = dataclasses.field(default=False, kw_only=True)
     """True for a harmless notice that `compose check` cannot list, since it needs a stack."""
+    unset_variable: str = dataclasses.field(default="", kw_only=True, compare=False)
+    """The name of the variable, if the notice says that a variable is not set."""
 
     @classmethod
     def at(
@@ -143,7 +145,7 @@ def _join_unset(notices: list[_Notice]) -> list[_Notice]:
     kept = []
     by_variable: dict[str, _Notice] = {}
     for notice in notices:
-        if variable := interpolation.find_described(notice.reason):
+        if variable := notice.unset_variable:
             by_variable.setdefault(variable, notice)
         else:
             kept.append(notice)

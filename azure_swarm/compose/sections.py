@@ -166,7 +166,7 @@ def check_inside(
             f"must be a path inside {root}, {wording.spell(UNLESS_ALLOWED)}; "
             f"got {errors.show(path or str(located))}."
         )
-        raise errors.Refusal(text)
+        raise errors.OutsideProject(text)
     return located
 
 

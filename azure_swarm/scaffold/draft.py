@@ -5,8 +5,8 @@ import pathlib
 from collections.abc import Callable, Sequence
 from typing import Any, TypeVar
 
-from azure_swarm import compose, wording
-from azure_swarm.compose import local_folders, sections
+from azure_swarm import compose
+from azure_swarm.compose import errors, local_folders
 from azure_swarm.operate import projects
 from azure_swarm.scaffold import (
     adaptation,
@@ -50,7 +50,7 @@ def create(
         try:
             return read()
         except compose.ComposeError as error:
-            if wording.spell(sections.UNLESS_ALLOWED) not in error.text:
+            if not isinstance(error.__cause__, errors.OutsideProject):
                 raise
         settings["composeAllowOutside"] = True
         return read()

@@ -27,12 +27,12 @@ _SECONDS = 120.0
 class Accepted:
     """An entry of accepted.yaml: audit rules that are expected to fail, and the reason.
 
-    The entry applies only if the message of every failing host contains the text `failure`.
+    An entry with a `cause` applies only if every failing host reports that cause.
     """
 
     rules: tuple[str, ...]
     why: str
-    failure: str = ""
+    cause: str = ""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -63,7 +63,7 @@ def read_accepted(cloud: str, file: pathlib.Path = _ACCEPTED) -> list[Accepted]:
         Accepted(
             rules=tuple(entry["rules"]),
             why=entry["why"],
-            failure=entry.get("failure", ""),
+            cause=entry.get("cause", ""),
         )
         for entry in entries
         if entry["where"] in (cloud, "anywhere")
@@ -114,8 +114,9 @@ def examine(hosts: Sequence[Host], accepted: Sequence[Accepted]) -> list[Row]:
         why = ""
         if failures:
             verdict = Verdict.FAIL
+            causes = {outcomes[number][name].cause for name in failures}
             for entry in accepted:
-                expected = all(entry.failure in text for text in failures.values())
+                expected = not entry.cause or causes == {entry.cause}
                 if number in entry.rules and expected:
                     why = entry.why
                     break

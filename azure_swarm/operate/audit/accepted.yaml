@@ -7,7 +7,7 @@
     `hostDiskGib` makes it larger.
 - rules: [1.1.3, 1.1.4, 1.1.5, 1.1.6, 1.1.7, 1.1.8, 1.1.9, 1.1.10, 1.1.11, 1.1.12, 1.1.14, 1.1.15, 1.1.16, 1.1.17, 1.1.18]
   where: sandbox
-  failure: the rule is written, but the kernel has not loaded it
+  cause: not-loaded
   why: >-
     The kernel's audit system has no namespaces, so a container cannot load rules. They are written as on a virtual
     machine, where the daemon loads them.

@@ -113,6 +113,8 @@ class Outcome:
 
     verdict: Verdict
     text: str = ""
+    cause: str = ""
+    """A name for this kind of failure, which accepted.yaml can refer to."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -202,7 +204,7 @@ def _check_auditing(host: Host, paths: Sequence[str]) -> Outcome:
     loaded = host.report["audit_loaded"]
     if loaded is None and not list_uncovered(host.report["audit_written"]):
         failure = "the rule is written, but the kernel has not loaded it"
-        return Outcome(Verdict.FAIL, failure)
+        return Outcome(Verdict.FAIL, failure, cause="not-loaded")
     uncovered = list_uncovered(loaded or "")
     return _forbid(f"no rule for {path}" for path in uncovered)
 

@@ -154,15 +154,17 @@ def test_a_rule_that_is_written_but_not_loaded_says_so():
         "a", {**report, "audit_loaded": None, "audit_written": report["audit_loaded"]}
     )
 
-    (row,) = (row for row in audit.examine([host], []) if row.rule == "1.1.5")
+    rows = audit.examine([host], audit.read_accepted("sandbox"))
 
+    (row,) = (row for row in rows if row.rule == "1.1.5")
+    assert row.result == "accepted"
     assert row.failures == {
         "a": "the rule is written, but the kernel has not loaded it"
     }
 
 
 def test_an_accepted_failure_is_no_finding_and_keeps_its_reason():
-    accepted = [audit.Accepted(("2.16",), "Because.", failure="userland-proxy is True")]
+    accepted = [audit.Accepted(("2.16",), "Because.")]
 
     rows = audit.examine(
         [samples.make_audited_host("daemon>userland-proxy", True)], accepted
@@ -176,7 +178,7 @@ def test_an_accepted_failure_is_no_finding_and_keeps_its_reason():
 
 
 def test_another_failure_than_the_accepted_one_is_a_finding():
-    accepted = [audit.Accepted(("2.16",), "Because.", failure="something else")]
+    accepted = [audit.Accepted(("2.16",), "Because.", cause="something-else")]
 
     rows = audit.examine(
         [samples.make_audited_host("daemon>userland-proxy", True)], accepted
