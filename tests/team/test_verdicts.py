@@ -23,7 +23,8 @@ _EPOCH = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC).timestamp()
 class Story:
     """Release 1 of a site, a worker and a migration. Each public method causes a state."""
 
-    def __init__(self, lab, monkeypatch, managers=1):
+    def __init__(self, lab, managers):
+        monkeypatch = lab.enter_context(pytest.MonkeyPatch.context())
         self.lab = lab
         self.team = one_source.Team(lab)
         self.team.edit("web", ports=["80:80"])
@@ -218,13 +219,19 @@ STATES = [
 ]
 
 
-@pytest.mark.parametrize(
-    ("state", "managers", "verdict", "codes"), STATES, ids=[row[0] for row in STATES]
-)
+_ON_PULUMI = ("restored_failure", "failed_build", "failed_job", "rolled_back_job")
+_CASES = [pytest.param("fast_lab", *row, id=row[0]) for row in STATES] + [
+    pytest.param("lab", *row, id=f"{row[0]} on Pulumi", marks=pytest.mark.long)
+    for row in STATES
+    if row[0] in _ON_PULUMI
+]
+
+
+@pytest.mark.parametrize(("kind", "state", "managers", "verdict", "codes"), _CASES)
 def test_all_views_agree_and_their_advice_ends_in_healthy(
-    fast_lab, monkeypatch, state, managers, verdict, codes
+    request, kind, state, managers, verdict, codes
 ):
-    story = Story(fast_lab, monkeypatch, managers)
+    story = Story(request.getfixturevalue(kind), managers)
     ada = story.ada
     getattr(story, state)()
 

@@ -115,7 +115,8 @@ def _is_managed(entry: _Object) -> bool:
     pushed image is still checked.
     """
     is_real = entry.get("custom") and not entry["type"].startswith(state.VIRTUAL_TYPES)
-    is_own = not entry.get("external") and not entry.get("delete")
+    # A failed build leaves its push deleted, and marked for replacement.
+    is_own = not any(map(entry.get, ("external", "delete", "pendingReplacement")))
     return bool(is_real and is_own and not _BUILD.fullmatch(entry["urn"]))
 
 

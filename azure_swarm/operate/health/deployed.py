@@ -96,8 +96,7 @@ def _is_settling(seen: Observation) -> bool:
     if (swarm := seen.swarm) is None:
         return False
     failing = replica_checks.list_failing(seen, swarm)
-    loops = swarm.list_restart_loops(seen.now).values()
-    looping = [ended[0]["ServiceID"] for ended in loops]
+    looping = swarm.list_looping(seen.now)
     for task in rollout_status.list_alive(swarm.tasks, swarm.nodes):
         is_starting = task.get("NodeID") and task["Status"]["State"] != "running"
         if task["ServiceID"] in (failing if is_starting else looping):

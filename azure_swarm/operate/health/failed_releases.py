@@ -76,8 +76,7 @@ def _has_failed(observation: Observation, swarm: Swarm, service: Plain) -> bool:
     # then keeps the inputs of the last successful update.
     if not is_incomplete or restoration.has_same_tasks(recorded, service):
         return False
-    loops = swarm.list_restart_loops(observation.now or swarm.read_at).values()
-    is_looping = any(ended[0]["ServiceID"] == service["ID"] for ended in loops)
+    is_looping = service["ID"] in swarm.list_looping(observation.now)
     return is_looping or result.verdict is not rollout_status.Verdict.DONE
 
 

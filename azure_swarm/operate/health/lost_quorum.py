@@ -62,15 +62,8 @@ def explain_lost_quorum(
         steps = f"run '{commands.repair}'"
 
     if observation.autolock:
-        # A worker that stays in the old swarm would prevent the start of a new swarm.
-        names += [
-            host.name
-            for host in observation.hosts
-            if host.name not in names and host.membership.get("NodeID")
-        ]
-        chain = [commands.on(name, "docker swarm leave --force") for name in names]
-        chain += [commands.make("refresh", FORCE=True), commands.make("up")]
-        return messages.Finding(_LOST, f"{why} {_START_ANEW}", " && ".join(chain))
+        command = make_restart_command(observation)
+        return messages.Finding(_LOST, f"{why} {_START_ANEW}", command)
 
     survivor = present[0]
     address = str(survivor.membership.get("NodeAddr", ""))
@@ -79,3 +72,18 @@ def explain_lost_quorum(
     )
     why += f" let {survivor.name} continue alone, then {steps}."
     return messages.Finding(_LOST, why, commands.on(survivor.name, recovery))
+
+
+def make_restart_command(observation: Observation) -> str:
+    """Return the commands that abandon the swarm, and deploy the checkout to a new swarm."""
+    commands = observation.commands
+    # Even a worker that stays in the old swarm would prevent the start of a new swarm.
+    members = [
+        host.name
+        for host in observation.hosts
+        if host.info and host.membership.get("LocalNodeState") != "inactive"
+    ]
+    chain = [commands.on(name, "docker swarm leave --force") for name in members]
+    # No service then has an image that `up` could keep.
+    chain += [commands.make("refresh", FORCE=True), commands.make("up")]
+    return " && ".join(chain)

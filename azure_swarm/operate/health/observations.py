@@ -233,6 +233,12 @@ class Swarm:
                     loops[slot] = ended
         return loops
 
+    def list_looping(self, now: float) -> set[str]:
+        """Return the IDs of the services that are in a restart loop."""
+        return {
+            tasks[0]["ServiceID"] for tasks in self.list_restart_loops(now).values()
+        }
+
 
 def _list_loop(spec: Plain, tasks: Sequence[Plain], now: float) -> list[Plain]:
     """List a replica slot's prematurely ended tasks; empty unless they form a restart loop."""

@@ -6,7 +6,7 @@ from azure_swarm import wording
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import constraints
 from azure_swarm.engine_api.nodes import read_hostname
-from azure_swarm.operate.health import causes, swarm_checks
+from azure_swarm.operate.health import causes, lost_quorum, swarm_checks
 from azure_swarm.operate.health.observations import Host, Observation
 from azure_swarm.operate.hosts.outage import Condition, Survey
 from azure_swarm.operate.messages import Finding
@@ -118,13 +118,11 @@ def explain_deleted(observation: Observation) -> Finding:
     if observation.swarm is None:
         explains.append(causes.QUORUM)
         if set(observation.desired.managers) <= set(names):
-            # The swarm is gone, so no service has an image that `up` could keep.
             why += (
                 " No manager is left, so this deploys the checkout to a new swarm. Check "
-                f"out the commit that '{commands.make('releases')}' shows first. Workers "
-                "must leave the old swarm with 'docker swarm leave'."
+                f"out the commit that '{commands.make('releases')}' shows first."
             )
-            command = f"{commands.make('refresh', FORCE=True)} && {commands.make('up')}"
+            command = lost_quorum.make_restart_command(observation)
     elif observation.storage_host in names:
         why = (
             f"The data disk was attached to {observation.storage_host}. This command fails "

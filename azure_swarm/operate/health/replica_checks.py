@@ -55,11 +55,12 @@ def check_replicas(observation: Observation) -> list[Finding]:
 
 def list_failing(observation: Observation, swarm: Swarm) -> list[str]:
     """List the IDs of the services that have a problem with their tasks."""
-    loops = swarm.list_restart_loops(observation.now).values()
-    failing = [
-        one["ID"] for one in swarm.services if _find_problem(observation, swarm, one)
+    looping = swarm.list_looping(observation.now)
+    return [
+        service["ID"]
+        for service in failed_releases.list_expected(observation)
+        if service["ID"] in looping or _find_problem(observation, swarm, service)
     ]
-    return failing + [ended[0]["ServiceID"] for ended in loops]
 
 
 def _find_problem(observation: Observation, swarm: Swarm, service: Plain) -> str:

@@ -416,7 +416,7 @@ def _list_tasks(swarm: Swarm) -> list[dict[str, str]]:
             "error": Task(task).error,
         }
         rows.append(row)
-    return sorted(rows, key=lambda row: (row["task"], row["node"]))
+    return sorted(rows, key=lambda row: (row["task"], row["node"], row["since"]))
 
 
 def _shorten(time: str | None) -> str:

@@ -403,9 +403,7 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
 
     Swarm also pauses an update when a one-off job exits successfully. That is not a failure.
     """
-    loops = swarm.list_restart_loops(observation.now).values()
-    looping = {ended[0]["ServiceID"] for ended in loops}
-
+    looping = swarm.list_looping(observation.now)
     findings = []
     for service in failed_releases.list_expected(observation):
         result = swarm.judge(service)
