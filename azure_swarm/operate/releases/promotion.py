@@ -28,8 +28,8 @@ def make_promotion(
     image is built. Raise a `ToolError` if the release is missing one of the built images.
     """
     built = [name for name, image in written.items() if not image]
-    exported = source.outputs.get("images", {}).keys() & release.services.keys()
-    if missing := [service for service in built if service not in exported]:
+    copyable = _list_built(source, source_record, release)
+    if missing := [service for service in built if service not in copyable]:
         raise operate.ToolError(
             f"Release {release.number} of stack {source.name} has no image of "
             f"{', '.join(missing)}. Run '{source.hints.make('up')}' first."
@@ -71,6 +71,20 @@ def make_promotion(
             for name, version in record.select(release.services, application).items()
         },
     )
+
+
+def _list_built(
+    source: Stack, stored: record.Record, release: record.Release
+) -> set[str]:
+    """List a release's built services, even if they were renamed or removed since."""
+    exported = stored.services.keys() & source.outputs.get("images", {})
+    servers = tuple(stored.services[one].image.partition("/")[0] for one in exported)
+    return {
+        name
+        for name, image in release.images.items()
+        if name in exported
+        or (name not in stored.services and image.startswith(servers))
+    }
 
 
 def _identify(digest: str, codes: Mapping[str, str], stored: record.Record) -> str:
@@ -124,7 +138,8 @@ def make_request(
     images = outputs["images"] = {}
     for name, digest in promoted.digests.items():
         # Only the outputs have the registry's address for other stacks.
-        server = source.outputs["images"][name].partition("/")[0]
+        exported = source.outputs["images"]
+        server = exported.get(name, min(exported.values())).partition("/")[0]
         repository = release.images[name].partition("/")[2].partition("@")[0]
         images[name] = f"{server}/{repository}@{digest}"
     return requests.Request(
