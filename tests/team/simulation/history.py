@@ -329,10 +329,13 @@ class History:
             before = command.before.specs.get(service, after)
             if before != after:
                 self._reject(command, application.get_source(service), before, after)
+        self._reject_unreached(command)
         if command.is_killed:
             for rollback in self.rollbacks.values():
                 rollback.is_certain = False
-        if command.has_changed_services or command.code == 0:
+            # What runs is no release, and the next rollback finishes this one.
+            self.undo_targets = self.list_targets(command)
+        elif command.has_changed_services or command.code == 0:
             commit = (self.list_targets(command) or [self.good])[0].commit
             self.good = dataclasses.replace(_make_release(command), commit=commit)
             number = command.find_number()
@@ -353,6 +356,18 @@ class History:
             if getattr(before, part) != getattr(after, part):
                 rollback.rejected.setdefault(part, getattr(before, part))
                 rollback.restored[part] = getattr(after, part)
+
+    def _reject_unreached(self, command):
+        """Reject the values of a failed update too, if it has not reached the web server."""
+        rollback = self.rollbacks.get("notes")
+        request = self._requests["notes"][-1]
+        for service, version in command.after.running.items():
+            is_web = application.get_role(service) == "web"
+            is_reached = command.before.specs[service].code == request["code"]
+            if rollback and is_web and not is_reached:
+                for part in RESTORABLE:
+                    rollback.rejected.setdefault(part, request[part])
+                    rollback.restored.setdefault(part, getattr(version, part))
 
 
 def _make_release(command):

@@ -267,8 +267,15 @@ def _release_is_restored(command, history):
 def _rollback_reports_truly(command, history):
     """A complete rollback exits with 0, and `releases` marks the release that runs."""
     services = command.after.specs.keys()
+    broken = {
+        service
+        for service in services
+        if application.get_role(service) != "migrate"
+        and not command.before.is_settled(service)
+    }
+    # A rollback neither recreates a service, nor removes a new service that has failed.
     is_possible = all(
-        services >= set(application.list_services(target.commit))
+        services >= set(application.list_services(target.commit)) >= broken
         for target in history.list_targets(command)
     )
     is_changed = command.before.running != command.after.running

@@ -177,19 +177,24 @@ class Team:
         if event.subject == "status" or failure.is_killed or "pulumi" in failure.words:
             text = self._run(event, "status").text
             needs_advice = is_mixed
-        lines = list(dict.fromkeys(_ADVICE.findall(" ".join(text.split()))))
+        lines = _list_advice(text)
         self._tell(f"{event.actor} follows the advice {lines}")
         if needs_advice and not lines:
             self._report(_ADVICE_WORKS, f"there is no advice in {text!r}", failure)
 
-        for line in lines:
+        while lines:
+            line = lines.pop(0)
             if not line.startswith("rollback"):
                 self.fix(event)
             if line.startswith("promote") and not self._is_head_tested():
                 self._deploy(Event("up"), "up --yes")
             command = self._deploy(event, f"{line} --yes")
             codes = command.after.list_codes("notes")
-            if command.code or len(codes) > 1:
+            is_partial = command.rolls_back and command.has_changed_services
+            if is_partial and command.code and (rest := _list_advice(command.text)):
+                # An invariant checks that this rollback could not have been complete.
+                lines = rest
+            elif command.code or len(codes) > 1:
                 self._report(_ADVICE_WORKS, f"notes runs {sorted(codes)}", command)
         return True
 
@@ -311,6 +316,10 @@ class Team:
     def _report(self, invariant, evidence, command):
         self.story.append(f"  VIOLATED: {invariant} {evidence}")
         self.violations.setdefault(invariant, command.text)
+
+
+def _list_advice(text):
+    return list(dict.fromkeys(_ADVICE.findall(" ".join(text.split()))))
 
 
 def _is_due(kill, command):
