@@ -1,6 +1,5 @@
 """The clouds that a stack can run on: Azure, or the sandbox that emulates it locally."""
 
-import contextlib
 import http
 import json
 import os
@@ -68,8 +67,8 @@ class Cloud(Protocol):
     def stop(self, ids: Sequence[str]) -> None:
         """Shut down VMs in parallel, raising a `ToolError` on failure."""
 
-    def open_manager(self) -> contextlib.AbstractAsyncContextManager[ResourceManager]:
-        """Yield a client that sends requests to Azure Resource Manager."""
+    def make_manager(self) -> ResourceManager:
+        """Return a client that sends requests to Azure Resource Manager."""
 
     def find_subscription(self, stack: str) -> str | None:
         """Return the subscription that a stack is deployed to."""
@@ -133,8 +132,8 @@ class Azure:
         # Azure keeps billing a VM that is shut down but not deallocated.
         programs.az("vm", "deallocate", "--ids", *ids)
 
-    def open_manager(self) -> contextlib.AbstractAsyncContextManager[ResourceManager]:
-        return contextlib.nullcontext(ResourceManager())
+    def make_manager(self) -> ResourceManager:
+        return ResourceManager()
 
     def find_subscription(self, stack: str) -> str | None:
         return settings_files.find_subscription(stack, self._project.folder)
@@ -215,8 +214,8 @@ class Sandbox:
         resources = store.Store(self.home.folder / "resources.json")
         return docker_driver.DockerDriver(self.home, resources)
 
-    def open_manager(self) -> contextlib.AbstractAsyncContextManager[ResourceManager]:
-        return contextlib.nullcontext(_SandboxManager(self.home))
+    def make_manager(self) -> ResourceManager:
+        return _SandboxManager(self.home)
 
     def find_subscription(self, stack: str) -> str | None:
         return home.SUBSCRIPTION

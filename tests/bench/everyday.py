@@ -316,19 +316,19 @@ def _prepare_reattachment(notes: Notes) -> Callable[[], None]:
 
     async def reattach(hosts) -> None:
         on_host = HostDisk(SwarmClient(hosts, [manager]), inputs["host"])
-        async with cloud.open_manager() as azure:
-            disk = ManagedDisk(azure, inputs["diskId"])
-            machine = await disk.find_machine()
+        azure = cloud.make_manager()
+        disk = ManagedDisk(azure, inputs["diskId"])
+        machine = await disk.find_machine()
 
-            await hosts.run(manager, "docker service scale --detach notes_db=0")
-            waiter = deadlines.Waiter("the database to stop", 60)
-            while await on_host.list_users():
-                await waiter.pause(most=_POLL_SECONDS)
-            await on_host.release()
-            await disk.detach(machine)
-            await disk.attach(machine)
-            await on_host.mount(inputs["sizeGib"])
-            await hosts.run(manager, "docker service scale --detach notes_db=1")
+        await hosts.run(manager, "docker service scale --detach notes_db=0")
+        waiter = deadlines.Waiter("the database to stop", 60)
+        while await on_host.list_users():
+            await waiter.pause(most=_POLL_SECONDS)
+        await on_host.release()
+        await disk.detach(machine)
+        await disk.attach(machine)
+        await on_host.mount(inputs["sizeGib"])
+        await hosts.run(manager, "docker service scale --detach notes_db=1")
 
     def run() -> None:
         with mock.patch.dict(os.environ, notes.user.variables):

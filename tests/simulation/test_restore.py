@@ -1,7 +1,6 @@
 """`make restore` on hosts in memory, with the sandbox's disks and snapshots."""
 
 import asyncio
-import contextlib
 import re
 
 import pytest
@@ -57,8 +56,8 @@ class Restores(Story):
 @pytest.fixture
 def story(monkeypatch):
     story = Restores()
-    azure = contextlib.nullcontext(resource_manager.ResourceManager())
-    monkeypatch.setattr(SANDBOX, "open_manager", lambda: azure)
+    azure = resource_manager.ResourceManager()
+    monkeypatch.setattr(SANDBOX, "make_manager", lambda: azure)
     monkeypatch.setattr(stacks.Stack, "access", None)
     # That check starts its own event loop, but these restores share a running loop.
     monkeypatch.setattr(restore.backups, "refuse_deleted_disk", lambda _stack: None)

@@ -27,11 +27,8 @@ def run(stack: Stack, keep: str, as_json: bool) -> int:
             if not stack.cloud.confirm(question):
                 return 1
 
-    async def back_up() -> snapshots.Snapshot:
-        async with stack.cloud.open_manager() as azure:
-            return await snapshots.back_up(azure, disk_id, stack.name, limit)
-
-    taken = operate.run(back_up())
+    azure = stack.cloud.make_manager()
+    taken = operate.run(snapshots.back_up(azure, disk_id, stack.name, limit))
     backups.show(stack, [taken], as_json)
     return 0
 

@@ -27,11 +27,7 @@ def run(stack: Stack, as_json: bool) -> int:
         group = names.derive_group_name(stack.project.name, stack.name, network)
         group_id = f"/subscriptions/{subscription}/resourceGroups/{group}"
 
-    async def list_backups() -> list[snapshots.Snapshot]:
-        async with stack.cloud.open_manager() as azure:
-            return await backups.list_all(azure, group_id)
-
-    found = operate.run(list_backups())
+    found = operate.run(backups.list_all(stack.cloud.make_manager(), group_id))
     backups.show(stack, found, as_json)
     # The snapshots of updates are deleted with the environment.
     newest = next((backup for backup in found if not backup.is_of_update), None)

@@ -73,36 +73,32 @@ def _list(stack: Stack, as_json: bool) -> int:
 def _up(stack: Stack, name: str, backup: str, as_json: bool) -> int:
     async def copy_backup(host: HostDisk, prefix: str, volumes: list[str]) -> None:
         place = backups.require_disk(stack)
-        async with stack.cloud.open_manager() as azure:
-            found = await backups.list_all(azure, snapshots.get_group(place["diskId"]))
-            known = ["latest", *(each.name for each in found)]
-            if not found:
-                take = stack.hints.make("backup")
-                raise operate.ToolError(
-                    f"There is no backup yet. Run '{take}' to take one."
-                )
-            if backup not in known:
-                raise operate.OptionError(
-                    "BACKUP", f"one of {', '.join(known)}", backup
-                )
-            chosen = found[max(known.index(backup) - 1, 0)]
+        azure = stack.cloud.make_manager()
+        found = await backups.list_all(azure, snapshots.get_group(place["diskId"]))
+        known = ["latest", *(each.name for each in found)]
+        if not found:
+            take = stack.hints.make("backup")
+            raise operate.ToolError(
+                f"There is no backup yet. Run '{take}' to take one."
+            )
+        if backup not in known:
+            raise operate.OptionError("BACKUP", f"one of {', '.join(known)}", backup)
+        chosen = found[max(known.index(backup) - 1, 0)]
 
-            if not volumes:
-                terminal.log(
-                    f"Backup {chosen.name} is not used, because it only fills new "
-                    "volumes, and there are none."
-                )
-            for volume in volumes:
-                await host.begin_restore()
-                try:
-                    await restore.fetch(azure, host, place, volume, chosen)
-                except MissingVolume:
-                    terminal.log(
-                        f"{prefix}{volume} starts empty: it is not in the backup."
-                    )
-                    continue
-                await host.swap(prefix + volume)
-                terminal.log(f"Copied {prefix}{volume} from {chosen.name}.")
+        if not volumes:
+            terminal.log(
+                f"Backup {chosen.name} is not used, because it only fills new "
+                "volumes, and there are none."
+            )
+        for volume in volumes:
+            await host.begin_restore()
+            try:
+                await restore.fetch(azure, host, place, volume, chosen)
+            except MissingVolume:
+                terminal.log(f"{prefix}{volume} starts empty: it is not in the backup.")
+                continue
+            await host.swap(prefix + volume)
+            terminal.log(f"Copied {prefix}{volume} from {chosen.name}.")
 
     update = lifecycle.Update(stack, name)
     update.create_volumes(copy_backup if backup else None)

@@ -134,21 +134,19 @@ def _download_backup(
         volume, inner_path = remote_paths.require_volume(
             found, path, "backups contain only volumes"
         )
-        async with stack.cloud.open_manager() as azure:
-            available = await backups.list_all(
-                azure, snapshots.get_group(place["diskId"])
+        azure = stack.cloud.make_manager()
+        available = await backups.list_all(azure, snapshots.get_group(place["diskId"]))
+        snapshot = backups.choose(available, backup)
+        terminal.log(f"Reading {volume} from {snapshot.name}.")
+        if backups.is_before_volume(stack, snapshot, volume):
+            terminal.log(
+                f"{backups.advise_old_name(stack, snapshot, volume)} "
+                f"To read only these files, copy from OLD_NAME:{inner_path} instead."
             )
-            snapshot = backups.choose(available, backup)
-            terminal.log(f"Reading {volume} from {snapshot.name}.")
-            if backups.is_before_volume(stack, snapshot, volume):
-                terminal.log(
-                    f"{backups.advise_old_name(stack, snapshot, volume)} "
-                    f"To read only these files, copy from OLD_NAME:{inner_path} instead."
-                )
-            host = HostDisk(client, place["host"])
-            await host.begin_restore()
-            command = host.make_backup_command(volume, transfer.make_sender(inner_path))
-            async with restore.attach(azure, host, place, snapshot):
-                await transfer.download(place["host"], command)
+        host = HostDisk(client, place["host"])
+        await host.begin_restore()
+        command = host.make_backup_command(volume, transfer.make_sender(inner_path))
+        async with restore.attach(azure, host, place, snapshot):
+            await transfer.download(place["host"], command)
 
     stack.ask_swarm(download)

@@ -47,71 +47,69 @@ def run(stack: Stack, volume: str, source: str, from_volume: str = "") -> int:
     async def restore(hosts: Hosts) -> int:
         client = data_guard.make_client(stack, hosts)
         host = HostDisk(client, place["host"])
-        async with stack.cloud.open_manager() as azure:
-            backup = None
-            origin = source
-            if not re.fullmatch(rf"{re.escape(volume)}\.\d+", source):
-                group_id = snapshots.get_group(place["diskId"])
-                found = await backups.list_all(azure, group_id)
-                backup = _choose(stack, found, source, from_volume or volume)
-                origin = f"{backup.name}, taken at {backup.created[:19]} UTC"
-                if from_volume:
-                    origin = f"{from_volume} in {origin}"
-                elif backups.is_before_volume(stack, backup, volume):
-                    # The backup may still have the volume, if it was in use earlier.
-                    terminal.log(backups.advise_old_name(stack, backup, volume))
+        azure = stack.cloud.make_manager()
+        backup = None
+        origin = source
+        if not re.fullmatch(rf"{re.escape(volume)}\.\d+", source):
+            group_id = snapshots.get_group(place["diskId"])
+            found = await backups.list_all(azure, group_id)
+            backup = _choose(stack, found, source, from_volume or volume)
+            origin = f"{backup.name}, taken at {backup.created[:19]} UTC"
+            if from_volume:
+                origin = f"{from_volume} in {origin}"
+            elif backups.is_before_volume(stack, backup, volume):
+                # The backup may still have the volume, if it was in use earlier.
+                terminal.log(backups.advise_old_name(stack, backup, volume))
 
-            machine_id = await ManagedDisk(azure, place["diskId"]).find_machine()
-            if machine_id.lower() != place["machineId"].lower():
-                raise operate.ToolError(
-                    f"The data disk is not attached to {place['host']}: "
-                    f"run '{stack.hints.repair}' first."
-                )
-            if not backup and not await host.list_places([source]):
-                raise operate.ToolError(f"The data disk has no folder '{source}'.")
-            services = await _list_services(client, users)
-            await _refuse_strangers(client, place["host"], volume, services)
-            await disk_services.check_stop(client, services, terminal.log)
-
-            taken = backup.created if backup else source.rpartition(".")[2]
-            jobs = await _describe_later_jobs(stack, client, taken)
-            terminal.say(
-                f"{volume} will be restored from {origin}. "
-                f"{', '.join(users)} will stop for a moment.{jobs}"
+        machine_id = await ManagedDisk(azure, place["diskId"]).find_machine()
+        if machine_id.lower() != place["machineId"].lower():
+            raise operate.ToolError(
+                f"The data disk is not attached to {place['host']}: "
+                f"run '{stack.hints.repair}' first."
             )
-            if not stack.cloud.confirm("Continue?"):
-                return 1
+        if not backup and not await host.list_places([source]):
+            raise operate.ToolError(f"The data disk has no folder '{source}'.")
+        services = await _list_services(client, users)
+        await _refuse_strangers(client, place["host"], volume, services)
+        await disk_services.check_stop(client, services, terminal.log)
 
-            await host.begin_restore()
-            if backup:
-                await fetch(azure, host, place, volume, backup, from_volume)
-            else:
-                await host.fetch_kept(volume, source)
-            # A container may have started during the copy.
-            await _refuse_strangers(client, place["host"], volume, services)
-            for user in map(Service, services):
-                login = state.find_pull_login(stack.export, user.image)
-                await postgres_files.check(
-                    client, user.name, user.source, login, volume
-                )
-            kept = await _swap(client, host, volume, users)
-            undo = stack.hints.make("restore", VOLUME=volume, FROM=kept)
-            remark = ""
-            if kept:
-                remark = (
-                    f" Its previous files are in {disk.FOLDER}/{kept}. "
-                    f"To return to them, run '{undo}'."
-                )
-            try:
-                await _wait_for_services(
-                    client, services, state.list_secret_texts(stack.export)
-                )
-            except kit.ResourceError as error:
-                raise _FailedStart(
-                    f"{error}\nVolume {volume} now contains the files of {origin}.{remark}{jobs}"
-                ) from error
-            terminal.say(f"Restored {volume}.{remark}{jobs}")
-            return 0
+        taken = backup.created if backup else source.rpartition(".")[2]
+        jobs = await _describe_later_jobs(stack, client, taken)
+        terminal.say(
+            f"{volume} will be restored from {origin}. "
+            f"{', '.join(users)} will stop for a moment.{jobs}"
+        )
+        if not stack.cloud.confirm("Continue?"):
+            return 1
+
+        await host.begin_restore()
+        if backup:
+            await fetch(azure, host, place, volume, backup, from_volume)
+        else:
+            await host.fetch_kept(volume, source)
+        # A container may have started during the copy.
+        await _refuse_strangers(client, place["host"], volume, services)
+        for user in map(Service, services):
+            login = state.find_pull_login(stack.export, user.image)
+            await postgres_files.check(client, user.name, user.source, login, volume)
+        kept = await _swap(client, host, volume, users)
+        undo = stack.hints.make("restore", VOLUME=volume, FROM=kept)
+        remark = ""
+        if kept:
+            remark = (
+                f" Its previous files are in {disk.FOLDER}/{kept}. "
+                f"To return to them, run '{undo}'."
+            )
+        try:
+            await _wait_for_services(
+                client, services, state.list_secret_texts(stack.export)
+            )
+        except kit.ResourceError as error:
+            raise _FailedStart(
+                f"{error}\nVolume {volume} now contains the files of {origin}.{remark}{jobs}"
+            ) from error
+        terminal.say(f"Restored {volume}.{remark}{jobs}")
+        return 0
 
     try:
         if code := stack.connect(restore):

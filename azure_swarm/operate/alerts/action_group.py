@@ -45,13 +45,11 @@ def send_test(stack: Stack, group: Mapping[str, Any]) -> str:
     body = make_test(state.reveal(group["inputs"]))
     webhooks = body["webhookReceivers"]
 
-    async def request() -> kit.Plain:
-        async with stack.cloud.open_manager() as azure:
-            path = f"{group['id']}/createNotifications"
-            return await azure.send("POST", path, body, version=API_VERSION)
-
+    azure = stack.cloud.make_manager()
+    path = f"{group['id']}/createNotifications"
+    request = azure.send("POST", path, body, version=API_VERSION)
     try:
-        failure = _find_failure(operate.run(request()))
+        failure = _find_failure(operate.run(request))
     except resource_manager.RequestRefused as error:
         failure = f"The test was refused. {error}"
         if error.status == http.HTTPStatus.FORBIDDEN:

@@ -101,10 +101,10 @@ def sweep(stack: Stack) -> list[temporary_rules.TemporaryRule]:
     staying: set[temporary_rules.TemporaryRule] = set()
 
     async def ask_azure() -> None:
-        async with stack.cloud.open_manager() as azure:
-            for resource_id in ids:
-                if firewall := await firewalls.find(azure, resource_id):
-                    staying.update(await _remove_expired(firewall))
+        azure = stack.cloud.make_manager()
+        for resource_id in ids:
+            if firewall := await firewalls.find(azure, resource_id):
+                staying.update(await _remove_expired(firewall))
 
     if ids:
         with contextlib.suppress(kit.ResourceError):
@@ -155,19 +155,17 @@ class _LeaseRenewer:
         This runs until the `ending` future completes.
         """
         ending = asyncio.wrap_future(self.ending)
-        async with self._cloud.open_manager() as self._azure:
-            try:
-                await self._change(self._open, self.ids)
-                async with await asyncio.start_unix_server(
-                    self._handle_request, socket
-                ):
-                    self.opened.set_result(None)
-                    while not (await asyncio.wait([ending], timeout=CHECK_SECONDS))[0]:
-                        # The lease is long enough to survive several failed renewals.
-                        with contextlib.suppress(operate.ToolError):
-                            await self._change(self._open, self.ids)
-            finally:
-                await self._change(self._close, self.ids)
+        self._azure = self._cloud.make_manager()
+        try:
+            await self._change(self._open, self.ids)
+            async with await asyncio.start_unix_server(self._handle_request, socket):
+                self.opened.set_result(None)
+                while not (await asyncio.wait([ending], timeout=CHECK_SECONDS))[0]:
+                    # The lease is long enough to survive several failed renewals.
+                    with contextlib.suppress(operate.ToolError):
+                        await self._change(self._open, self.ids)
+        finally:
+            await self._change(self._close, self.ids)
 
     async def _handle_request(
         self,

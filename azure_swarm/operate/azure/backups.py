@@ -30,13 +30,9 @@ def require_disk(stack: Stack) -> dict[str, Any]:
 
 def refuse_deleted_disk(stack: Stack) -> None:
     """Raise a `ResourceError` if Azure confirms that the stack's data disk has been deleted."""
-
-    async def ask(disk_id: str) -> None:
-        async with stack.cloud.open_manager() as azure:
-            await managed_disk.require_data_disk(azure, disk_id)
-
     if place := state.find_disk(stack.export):
-        operate.run(ask(place["diskId"]))
+        azure = stack.cloud.make_manager()
+        operate.run(managed_disk.require_data_disk(azure, place["diskId"]))
 
 
 async def list_all(

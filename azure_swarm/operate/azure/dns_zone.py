@@ -107,17 +107,17 @@ async def list_foreign(
         return []
 
     foreign = []
-    async with cloud.open_manager() as azure:
-        for record, mark in marks.items():
-            try:
-                found = await azure.send("GET", record, version=_RECORDS.api_version)
-            except resource_manager.RequestRefused as error:
-                if error.is_gone:
-                    continue
-                raise
-            metadata = found["properties"].get("metadata") or {}
-            if metadata.get(catalogue.RECORD_MARK) != mark:
-                foreign.append(record)
+    azure = cloud.make_manager()
+    for record, mark in marks.items():
+        try:
+            found = await azure.send("GET", record, version=_RECORDS.api_version)
+        except resource_manager.RequestRefused as error:
+            if error.is_gone:
+                continue
+            raise
+        metadata = found["properties"].get("metadata") or {}
+        if metadata.get(catalogue.RECORD_MARK) != mark:
+            foreign.append(record)
     return foreign
 
 

@@ -238,14 +238,14 @@ class Failover:
             stack.replace_state(stack.whole_export, finished)
 
     async def _stop(self, host: str, _hosts: Hosts) -> None:
-        async with self._stack.cloud.open_manager() as azure:
-            data_disk = managed_disk.ManagedDisk(azure, self._attachment["diskId"])
-            await data_disk.fence(self._machines[host])
+        azure = self._stack.cloud.make_manager()
+        data_disk = managed_disk.ManagedDisk(azure, self._attachment["diskId"])
+        await data_disk.fence(self._machines[host])
 
     @contextlib.asynccontextmanager
     async def _open(self, hosts: Hosts) -> AsyncIterator[_Connection]:
-        async with self._stack.cloud.open_manager() as azure:
-            yield azure, data_guard.make_client(self._stack, hosts)
+        azure = self._stack.cloud.make_manager()
+        yield azure, data_guard.make_client(self._stack, hosts)
 
     def _make_move(
         self,

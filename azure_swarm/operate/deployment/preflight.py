@@ -150,25 +150,25 @@ async def _check_azure(
         reason = "'az' is missing or not logged in, and ARM_SUBSCRIPTION_ID is not set."
         return results | {"login": subscription_checks.explain_missing_login(reason)}
 
-    async with stack.cloud.open_manager() as azure:
-        subscription = Subscription(subscription_id, azure)
-        results["login"] = await _attempt(subscription_checks.check_login(subscription))
-        if results["login"].obstacles:
-            return results
+    azure = stack.cloud.make_manager()
+    subscription = Subscription(subscription_id, azure)
+    results["login"] = await _attempt(subscription_checks.check_login(subscription))
+    if results["login"].obstacles:
+        return results
 
-        results |= dict.fromkeys(names, _skip("This check needs valid settings."))
-        location = stack.settings["location"]
-        results[_REGION] = await _attempt(
-            subscription_checks.check_region(subscription, location)
-        )
-        if resources is None:
-            return results
-        results[_PROVIDERS] = await _attempt(
-            subscription_checks.check_providers(subscription, resources)
-        )
-        results[_PERMISSIONS] = await _attempt(
-            subscription_checks.check_permissions(subscription, resources)
-        )
+    results |= dict.fromkeys(names, _skip("This check needs valid settings."))
+    location = stack.settings["location"]
+    results[_REGION] = await _attempt(
+        subscription_checks.check_region(subscription, location)
+    )
+    if resources is None:
+        return results
+    results[_PROVIDERS] = await _attempt(
+        subscription_checks.check_providers(subscription, resources)
+    )
+    results[_PERMISSIONS] = await _attempt(
+        subscription_checks.check_permissions(subscription, resources)
+    )
 
     if not results[_REGION].obstacles:
         try:

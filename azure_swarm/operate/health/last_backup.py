@@ -24,25 +24,25 @@ def find(desired: state.DesiredSwarm, cloud: clouds.Cloud) -> LastBackup | None:
     disk_id = desired.disk["diskId"]
 
     async def ask_azure() -> LastBackup:
-        async with cloud.open_manager() as azure:
-            group_id = snapshots.get_group(disk_id)
-            found = await snapshots.list_snapshots(
-                azure,
-                snapshots.make_backup_group(group_id),
-                snapshots.make_schedule_group(group_id),
-            )
-            idle = datetime.timedelta()
-            if desired.backups:
-                times = [backup.created for backup in found if backup.is_scheduled]
-                idle = min(map(_measure_age, [desired.backups["since"], *times]))
-            if found:
-                age = _measure_age(found[0].created)
-                return LastBackup(found[0].name, age, idle=idle)
+        azure = cloud.make_manager()
+        group_id = snapshots.get_group(disk_id)
+        found = await snapshots.list_snapshots(
+            azure,
+            snapshots.make_backup_group(group_id),
+            snapshots.make_schedule_group(group_id),
+        )
+        idle = datetime.timedelta()
+        if desired.backups:
+            times = [backup.created for backup in found if backup.is_scheduled]
+            idle = min(map(_measure_age, [desired.backups["since"], *times]))
+        if found:
+            age = _measure_age(found[0].created)
+            return LastBackup(found[0].name, age, idle=idle)
 
-            # Without a backup, the data has been at risk since the disk was created.
-            managed_disk = await ManagedDisk(azure, disk_id).read()
-            age = _measure_age(managed_disk["properties"]["timeCreated"])
-            return LastBackup("", age, idle=idle)
+        # Without a backup, the data has been at risk since the disk was created.
+        managed_disk = await ManagedDisk(azure, disk_id).read()
+        age = _measure_age(managed_disk["properties"]["timeCreated"])
+        return LastBackup("", age, idle=idle)
 
     try:
         return operate.run(ask_azure())

@@ -70,10 +70,10 @@ async def list_deleted(stack: Stack, suspects: Collection[str]) -> list[str]:
     """List the suspected hosts whose VM is missing from the state or from Azure."""
     machines = state.list_machines(stack.export)
     deleted = []
-    async with stack.cloud.open_manager() as azure:
-        for host in suspects:
-            if host not in machines or not await _exists(azure, machines[host]):
-                deleted.append(host)
+    azure = stack.cloud.make_manager()
+    for host in suspects:
+        if host not in machines or not await _exists(azure, machines[host]):
+            deleted.append(host)
     return deleted
 
 
@@ -138,9 +138,9 @@ def revive(stack: Stack, survey: Survey, names: Collection[str]) -> None:
                 return False
             return True
 
-        async with stack.cloud.open_manager() as azure:
-            runs |= {host: asyncio.ensure_future(attempt(host)) for host in names}
-            await asyncio.gather(*runs.values())
+        azure = stack.cloud.make_manager()
+        runs |= {host: asyncio.ensure_future(attempt(host)) for host in names}
+        await asyncio.gather(*runs.values())
 
     stack.connect(revive_all)
 

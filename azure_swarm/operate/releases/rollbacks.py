@@ -119,24 +119,24 @@ class Rollback:
                     await failed_runs.end_retries(client, *run)
                 except kit.ResourceError as error:
                     errors[name] = f"Job '{name}' may still be retrying. {error}"
-            async with self._stack.cloud.open_manager() as azure:
-                provider = service_type.Service(
-                    self._open(hosts), snapshots.Precaution(azure)
-                )
-                for name, step in self._steps.items():
-                    urn = entries[name]["urn"]
-                    listener([events.Step("update", urn, is_planned=False)])
-                    result = events.Phase.FAILED
-                    try:
-                        await self._update(provider, entries[name], step, listener)
-                        result = events.Phase.SUCCEEDED
-                    except (kit.InitializationFailed, kit.ResourceError) as error:
-                        errors[name] = str(error)
-                        if isinstance(error.__cause__, asyncio.CancelledError):
-                            raise operate.ToolError(
-                                f"{error} To finish the rollback, run it again."
-                            ) from error
-                    listener([events.Step("update", urn, result, is_planned=False)])
+            azure = self._stack.cloud.make_manager()
+            provider = service_type.Service(
+                self._open(hosts), snapshots.Precaution(azure)
+            )
+            for name, step in self._steps.items():
+                urn = entries[name]["urn"]
+                listener([events.Step("update", urn, is_planned=False)])
+                result = events.Phase.FAILED
+                try:
+                    await self._update(provider, entries[name], step, listener)
+                    result = events.Phase.SUCCEEDED
+                except (kit.InitializationFailed, kit.ResourceError) as error:
+                    errors[name] = str(error)
+                    if isinstance(error.__cause__, asyncio.CancelledError):
+                        raise operate.ToolError(
+                            f"{error} To finish the rollback, run it again."
+                        ) from error
+                listener([events.Step("update", urn, result, is_planned=False)])
 
         self._stack.connect(update)
         return errors

@@ -184,9 +184,9 @@ def answer_provider(machines: World) -> Iterator[None]:
         result = function(*arguments)
         return await result if inspect.isawaitable(result) else result
 
-    manager = contextlib.nullcontext(resource_manager.ResourceManager())
+    manager = resource_manager.ResourceManager()
     with (
-        mock.patch.object(clouds.Sandbox, "open_manager", return_value=manager),
+        mock.patch.object(clouds.Sandbox, "make_manager", return_value=manager),
         mock.patch.object(resource_manager.ResourceManager, "_ask", ask),
         mock.patch.object(azure_login, "require_login"),
         mock.patch.object(asyncio, "to_thread", call),

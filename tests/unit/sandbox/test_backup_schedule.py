@@ -1,7 +1,6 @@
 """BackupSchedule and the commands that see its backups, against the sandbox's Azure Backup."""
 
 import asyncio
-import contextlib
 import dataclasses
 import datetime
 import os
@@ -46,9 +45,9 @@ def _without_server_or_delays(sandbox, monkeypatch):
             raise resource_manager.RequestRefused(status, found["error"]["message"])
         return status, headers, found
 
-    manager = contextlib.nullcontext(resource_manager.ResourceManager())
+    manager = resource_manager.ResourceManager()
     monkeypatch.setattr(resource_manager.ResourceManager, "_ask", answer)
-    monkeypatch.setattr(SANDBOX, "open_manager", lambda: manager)
+    monkeypatch.setattr(SANDBOX, "make_manager", lambda: manager)
     monkeypatch.setattr(model, "ROLE_SECONDS", 0)
     monkeypatch.setattr(resource_manager, "POLL_SECONDS", 0)
 

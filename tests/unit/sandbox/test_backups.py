@@ -71,8 +71,8 @@ def ask(request):
     """Run a coroutine function on the sandbox's resource manager."""
 
     async def main():
-        async with SANDBOX.open_manager() as manager:
-            return await request(manager)
+        manager = SANDBOX.make_manager()
+        return await request(manager)
 
     return operate.run(main())
 
@@ -167,7 +167,7 @@ def test_on_azure_deleting_backups_needs_a_yes(
     monkeypatch.setenv(hints.VARIABLE, json.dumps({"program": program}))
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     monkeypatch.setattr("sys.stdin", io.StringIO(answer))
-    monkeypatch.setattr(AZURE, "open_manager", SANDBOX.open_manager)
+    monkeypatch.setattr(AZURE, "make_manager", SANDBOX.make_manager)
 
     assert backup.run(open_stack(stack, AZURE), "1", True) == code
 

@@ -93,12 +93,12 @@ class World:
         until = datetime.datetime.now(datetime.UTC) + datetime.timedelta(0, seconds)
 
         async def main():
-            async with self.stack.cloud.open_manager() as manager:
-                for entry in self.entries.values():
-                    firewall = await firewalls.find(manager, entry["id"])
-                    await firewall.open(
-                        temporary_rules.TemporaryRule(ADDRESS, "killed", until)
-                    )
+            manager = self.stack.cloud.make_manager()
+            for entry in self.entries.values():
+                firewall = await firewalls.find(manager, entry["id"])
+                await firewall.open(
+                    temporary_rules.TemporaryRule(ADDRESS, "killed", until)
+                )
 
         operate.run(main())
 
@@ -343,9 +343,9 @@ def test_a_run_takes_the_next_priority_if_another_comes_first(world):
         )
 
     async def main():
-        async with world.stack.cloud.open_manager() as manager:
-            group_id = world.entries["NetworkSecurityGroup"]["id"]
-            await firewalls.change(manager, group_id, open_after_another)
+        manager = world.stack.cloud.make_manager()
+        group_id = world.entries["NetworkSecurityGroup"]["id"]
+        await firewalls.change(manager, group_id, open_after_another)
 
     operate.run(main())
 
