@@ -112,6 +112,11 @@ def make(observation: Observation) -> Verdict:
 
 def describe_trouble(observation: Observation) -> str:
     """Say why the swarm cannot be read, or which hosts are stopped or locked; else nothing."""
+    if observation.swarm is None and observation.expired:
+        wake = observation.commands.make("wake")
+        return (
+            f"The managers were stopped until their certificates expired: run '{wake}'"
+        )
     findings = doctor.check_stopped(observation) + swarm_checks.check_locked(
         observation
     )
@@ -121,7 +126,8 @@ def describe_trouble(observation: Observation) -> str:
 
 def _make_clause(finding: Finding) -> str:
     """Turn a finding's sentence into the rest of another sentence."""
-    return finding.what[0].lower() + finding.what[1:].removesuffix(".")
+    text = finding.what.removesuffix(".")
+    return text if text.startswith("Pulumi") else text[0].lower() + text[1:]
 
 
 def _report_release(
