@@ -72,7 +72,9 @@ def assert_healthy(env):
 def test_an_up_unlocks_managers_and_shows_no_key(locking, hosts):
     restart_engines(locking, *hosts)
 
-    assert "is locked: 'make unlock' unlocks it" in locking.make("status", check=False)
+    status = locking.make("status", check=False)
+    assert " is locked" in status
+    assert "\n> make unlock\n" in status
     assert_doctor_knows(locking, *hosts)
     shown = locking.pulumi("preview", "--diff") + locking.make("up")
 

@@ -303,7 +303,7 @@ def run(export, tmp_path, monkeypatch):
     monkeypatch.delenv("PULUMI_BACKEND_URL", raising=False)
     pulumi = fake_pulumi.FakePulumi(export)
 
-    def run_command(name, cluster="", **options):
+    def run_command(name, cluster="", connect=lambda *_: "", **options):
         project = fake_pulumi.PROJECT
         stack = stacks.Stack(
             project,
@@ -311,7 +311,7 @@ def run(export, tmp_path, monkeypatch):
             fake_pulumi.SANDBOX,
             cluster,
             pulumi=pulumi,
-            connect=lambda *_: "",
+            connect=connect,
         )
         return commands.load(name).run(stack, **options)
 
@@ -381,9 +381,11 @@ def test_up_shows_each_cluster(run, monkeypatch, capsys):
     monkeypatch.setattr(endpoints, "probe_all", answer)
     monkeypatch.setattr(deployed, "_wait_for_sites", skip_sites)
 
-    assert run("up", verbose=True) == 0
+    assert run("up", connect=fake_pulumi.reach_no_host, verbose=True) == 0
 
-    east, _, west = capsys.readouterr().out.partition("Cluster west:")
+    tables, _, verdicts = capsys.readouterr().out.partition("Cluster east:")
+    _, east, west = tables.split("NODE ")
+    assert "Cluster west:" in verdicts
     assert ("east-manager-0" in east, "west-manager-0" in east) == (True, False)
     assert ("east-manager-0" in west, "west-manager-0" in west) == (False, True)
 

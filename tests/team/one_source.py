@@ -65,7 +65,8 @@ class Team:
 
     def follow(self, result, command):
         """Run the last advice in a command's output that starts with the given words."""
-        text = " ".join(result.text.split())
+        quoted = re.sub(r"(?m)^> (.*)", r"'\1'", result.text)
+        text = " ".join(quoted.split())
         *_, advice = re.findall(rf"'azure-swarm ({command}[^']*)'", text)
         return self.ada.must(f"{advice} --yes", cloud=None)
 

@@ -109,7 +109,7 @@ def test_the_advice_after_a_failed_promotion_leads_to_one_release(request, engin
 
     assert team.serving("prod") == {"v1", "v2"}
     assert "This update is not a release" in kept.text
-    assert "Not healthy: an unfinished release has changed notes_worker" in status.text
+    assert "Serving, but an unfinished release has changed notes_worker" in status.text
     assert notes.list_numbers(team.ada, "prod") == [1]
     team.follow(failed, "rollback")
     assert team.serving("prod") == {"v1"}

@@ -116,7 +116,7 @@ def test_a_new_stack_has_no_drift_and_plain_pulumi_keeps_its_selected_stack(lab)
     refusal = ada.run("preview -s prod").last
     ada.must(re.search("new stack, run 'azure-swarm (.*?)'", refusal)[1], cloud=None)
 
-    assert report.stdout.startswith("No drift in ")
+    assert re.match(r"Healthy\. .*\nNo drift in ", report.stdout)
     assert ada.pulumi("stack --show-name").last == "dev"
 
 
@@ -141,7 +141,7 @@ def test_a_new_runner_reports_only_manual_changes_and_the_advice_reverts_them(la
         runner.variables[f"PULUMI_{name}"] = "true"
     before = read_everything(lab, "prod")
 
-    assert runner.must(f"drift {PROD}").stdout.startswith("No drift in ")
+    assert "\nNo drift in " in runner.must(f"drift {PROD}").stdout
     assert read_everything(lab, "prod") == before
 
     with edit_azure(lab) as records:

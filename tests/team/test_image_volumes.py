@@ -201,7 +201,8 @@ def test_a_failed_copy_names_the_stopped_service_and_is_repeated(fast_lab):
     with story.keeping(PGDATA):
         assert "stay stopped: notes_db" in story.ada.run(UP).text
         status = story.ada.run("status")
-        assert (status.code, "PAUSED  Service notes_db" in status.text) == (1, True)
+        assert status.code == 1
+        assert status.stdout.startswith("Not healthy: service notes_db is waiting")
         story.up()
 
 

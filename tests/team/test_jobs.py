@@ -130,7 +130,7 @@ def test_plain_pulumi_keeps_the_images_of_a_killed_promotion(fast_lab):
     team.ada.must(promote)
     team.release("v2", stack="test")
     kill_migration(team, promote)
-    assert "run 'azure-swarm promote --from test" in team.ada.run("status").text
+    assert "> azure-swarm promote --from test" in team.ada.run("status").text
     team.ada.pulumi(CANCEL)
     end_migration_when_awaited(team)
 

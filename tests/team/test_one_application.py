@@ -148,7 +148,7 @@ def test_a_clone_without_the_sibling_releases_behind_the_proxy(lab, stack):
 
     assert bob.builds == ["typo", "v2"]
     assert_only_web_changed(before, read_state(ada, stack), stack)
-    assert ada.must(f"drift -s {stack}").stdout.startswith("No drift")
+    assert "\nNo drift" in ada.must(f"drift -s {stack}").stdout
     specs = lab.specs(stack)
     ada.pull(bob)
     ada.must(f"up -s {stack} --yes")

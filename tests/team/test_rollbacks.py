@@ -190,7 +190,7 @@ def test_a_database_that_a_failed_up_has_upgraded_is_listed_as_left_alone(fast_l
     ada.must("rollback 1 --yes")
 
     assert notes.list_numbers(ada) == [2, "1 runs"]
-    assert "notes_db keeps changes of a failed update" in ada.must("releases").last
+    assert "notes_db keeps changes of a failed update" in ada.must("releases").stdout
 
 
 @pytest.mark.long

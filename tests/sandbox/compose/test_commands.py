@@ -8,7 +8,7 @@ import pytest
 from azure_swarm.boot import automation
 from azure_swarm.cli.commands import restart
 from azure_swarm.engine_api.automation import get_run
-from azure_swarm.operate.health import inspection, status, swarm_checks
+from azure_swarm.operate.health import inspection, jobs, status, swarm_checks
 from azure_swarm.providers import kit
 from tests import waiting
 from tests.doubles.fake_pulumi import open_stack
@@ -99,6 +99,7 @@ def read_job(seen):
 def list_findings(seen):
     return [
         *swarm_checks.check_failures(seen),
+        *jobs.check_runs(seen),
         *swarm_checks.check_drift(seen),
     ]
 
