@@ -21,11 +21,12 @@ _EMPTY_OUTPUTS = {
 }
 
 
-def _reach_no_host(_access, work):
+def reach_no_host(_access, work):
+    """Connect to hosts in memory, none of which responds."""
     return virtual_time.run(work(memory_swarm.Machines()))
 
 
-def open_stack(pulumi, cloud=SANDBOX, connect=_reach_no_host, project=PROJECT):
+def open_stack(pulumi, cloud=SANDBOX, connect=reach_no_host, project=PROJECT):
     """Return what a command gets. `pulumi` may be real. By default, no host is reachable."""
     return stacks.Stack(project, pulumi.stack, cloud, pulumi=pulumi, connect=connect)
 

@@ -7,6 +7,7 @@ import pytest
 
 from azure_swarm.operate.health import endpoints, site_probes
 from azure_swarm.operate.page import server, view
+from azure_swarm.operate.releases import live_releases
 from tests import browser
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_jobs, test_room
@@ -196,7 +197,7 @@ def test_findings_come_with_the_command_that_helps_and_are_never_read_as_html(
 ):
     served.view = make_view(swarm_error="<b>bold</b>", swarm=None)
     tab.open(served.server.url)
-    tab.wait_for("1 thing needs attention")
+    tab.wait_for("Not healthy: the swarm has lost its quorum")
 
     assert "<b>bold</b>" in tab.read()
     assert "make ssh HOST=manager-0" in tab.evaluate(
@@ -224,11 +225,16 @@ def test_a_moving_task_and_the_progress_of_an_up_appear_without_a_reload(tab, se
     assert tab.evaluate("document.activeElement.href") == "http://a/"
 
 
-def test_a_healthy_stack_is_not_all_if_its_last_up_failed(tab, served):
-    served.view = make_view({**UP, "running": False})
+def test_the_verdict_follows_the_stack_and_not_the_last_local_up(tab, served):
+    ended = {**UP, "running": False}
+    failed = live_releases.LiveReleases(failed=["shop_web"], command="make up")
+    served.view = make_view(ended, releases=failed)
     tab.open(served.server.url)
+    tab.wait_for("Serving, but the last update failed to deploy shop_web")
 
-    tab.wait_for("The last up did not finish")
+    served.view = make_view(ended)
+
+    tab.wait_for("Healthy")
 
 
 def test_a_stack_that_is_not_deployed_says_why(tab, served):

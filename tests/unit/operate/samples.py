@@ -1,6 +1,7 @@
 """A healthy stack and a host that passes the audit, in which tests change one thing."""
 
 import copy
+import datetime
 import json
 from typing import Any
 
@@ -61,13 +62,19 @@ def make_service(
     }
 
 
+def format_time(age: float) -> str:
+    """Return the time that was some seconds ago, as the Engine API writes it."""
+    time = datetime.datetime.fromtimestamp(NOW - age, datetime.UTC)
+    return f"{time:%Y-%m-%dT%H:%M:%S.%f}000Z"
+
+
 def make_task(state: str = "running", number: int = 1, **rest: Any) -> dict[str, Any]:
     """Return a task of shop_web as the Engine API describes it; a higher number is later."""
     return {
         "ID": f"task-{number}",
         "ServiceID": "id-shop_web",
         "Slot": 1,
-        "CreatedAt": f"2025-11-24T15:{max(number - 1, 0):02}:00.123456789Z",
+        "CreatedAt": format_time(3600 - 60 * number + 50),
         "NodeID": "id-worker-0",
         "Spec": make_spec()["TaskTemplate"],
         "DesiredState": "running" if state in ("running", "pending") else "shutdown",
@@ -77,6 +84,20 @@ def make_task(state: str = "running", number: int = 1, **rest: Any) -> dict[str,
         },
         **rest,
     }
+
+
+def make_timed_task(
+    state: str, created: int, changed: int, **rest: Any
+) -> dict[str, Any]:
+    """Return a task by the seconds since its creation, and since it reached its state."""
+    desired = {"ready": "ready", "starting": "running", "running": "running"}
+    return make_task(
+        ID=f"task-{created}",
+        CreatedAt=format_time(created),
+        DesiredState=desired.get(state, "shutdown"),
+        Status={"State": state, "Timestamp": format_time(changed)},
+        **rest,
+    )
 
 
 def make_host(name: str, **rest: Any) -> Host:

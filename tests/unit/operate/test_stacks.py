@@ -3,6 +3,7 @@
 import dataclasses
 import io
 import json
+from unittest import mock
 
 import pytest
 
@@ -11,6 +12,7 @@ from azure_swarm.cli import commands
 from azure_swarm.operate import clouds, projects, stacks
 from azure_swarm.operate.access import openssh
 from azure_swarm.operate.deployment import drift
+from azure_swarm.operate.health import inspection
 from azure_swarm.operate.page.collector import Collector
 from azure_swarm.operate.stack import pulumi_cli
 from tests.doubles.fake_pulumi import AZURE, PROJECT, SANDBOX, FakePulumi, open_stack
@@ -48,6 +50,7 @@ def test_a_command_that_only_looks_reads_the_state_once(name, monkeypatch):
     if name == "logs":
         connect = test_sessions.connect_to(test_logs.Swarm())
     if name == "drift":
+        monkeypatch.setattr(inspection, "probe_ssh", mock.AsyncMock(return_value=""))
         monkeypatch.setattr(drift, "_is_managed", lambda _entry: True)
         monkeypatch.setattr(drift, "_compare", lambda *_: drift.Report(1, [], []))
     stack = open_stack(pulumi, connect=connect)
@@ -119,16 +122,17 @@ def test_a_secret_in_the_outputs_is_not_shown(name, monkeypatch, capsys):
 
     shown = capsys.readouterr()
     assert True in pulumi.exports
-    assert "[secret]" in shown.out
+    # `wake` does not list the images.
+    assert ("[secret]" in shown.out) == (name != "wake")
     assert "hunter2" not in shown.out + shown.err
 
 
-def test_an_up_that_changes_nothing_decrypts_nothing(monkeypatch):
+def test_an_up_that_changes_nothing_decrypts_only_for_the_verdict(monkeypatch):
     test_power.replace_switch(monkeypatch)
     pulumi = test_power.make_stack()
 
     assert commands.load("up").run(open_stack(pulumi)) == 0
-    assert pulumi.exports == [False, False]
+    assert pulumi.exports == [False, False, True]
 
 
 def test_the_public_view_of_a_state_with_secrets_has_none():
@@ -173,6 +177,7 @@ def test_two_projects_with_the_same_stack_have_their_own_names(home, capsys):  #
     assert capsys.readouterr().out.splitlines() == [
         "docker --context shop-dev service ls",
         "docker --context blog-dev service ls",
+        "Destroyed stack dev.",
     ]
     assert openssh.list_installed(shop) == []
     assert (home / ".ssh/azure-swarm/blog-dev/key").exists()

@@ -23,7 +23,7 @@ from azure_swarm.cli.commands import (
     url,
 )
 from azure_swarm.operate import settings_files
-from azure_swarm.operate.health import endpoints
+from azure_swarm.operate.health import endpoints, local_machine
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.swarm.transport import resource_manager
 from tests.doubles.fake_pulumi import AZURE, SANDBOX, FakePulumi, open_stack
@@ -31,6 +31,7 @@ from tests.unit.operate.health.test_inspection import (
     connect_to,
     make_deployed,
     make_machines,
+    make_running,
 )
 from tests.unit.operate.stack.test_state import ACCESS
 from tests.unit.stacks import environments
@@ -412,12 +413,37 @@ def test_doctor_fails_if_something_is_wrong(machines, capsys):
     )
 
 
+@pytest.mark.parametrize(("fix", "code"), [("", 0), ("sudo modprobe ip_vs", 1)])
+def test_doctor_starts_with_the_verdict_and_shows_only_the_faults_of_this_machine(
+    fix, code, monkeypatch, capsys
+):
+    conditions = [
+        local_machine.Condition("IPv6", "available"),
+        local_machine.Condition("IPVS", "missing", fix),
+    ]
+    monkeypatch.setattr(local_machine, "read", lambda _stack: None)
+    monkeypatch.setattr(local_machine, "examine", lambda _machine: conditions)
+    pulumi = make_deployed()
+    stack = open_stack(pulumi, connect=connect_to(make_running(pulumi)))
+
+    assert doctor.run(stack) == code
+    text = capsys.readouterr().out
+    assert text.startswith("Healthy. ")
+    assert "IPv6" not in text
+    assert ("MACHINE" in text, "modprobe" in text) == (bool(fix), bool(fix))
+
+    assert doctor.run(stack, as_json=True) == code
+    assert json.loads(capsys.readouterr().out)["machine"] == [
+        {"name": "IPv6", "found": "available", "command": ""},
+        {"name": "IPVS", "found": "missing", "command": fix},
+    ]
+
+
 def test_doctor_shows_this_machine_even_if_nothing_is_deployed(machines, capsys):
-    with pytest.raises(operate.ToolError, match=UNFINISHED):
-        doctor.run(
-            open_stack(make_deployed({}, [IMAGE]), connect=connect_to(machines)), False
-        )
-    assert capsys.readouterr().out.startswith("MACHINE ")
+    assert doctor.run(open_stack(make_deployed({}, [IMAGE]))) == 1
+    output = capsys.readouterr()
+    assert output.out.startswith("MACHINE ")
+    assert UNFINISHED in output.err
 
     assert (
         doctor.run(
@@ -435,7 +461,9 @@ def test_a_state_that_lost_the_swarm_is_a_finding_and_explained(machines, capsys
     pulumi = make_deployed({"access": ACCESS, "operatorKey": "key", "nodes": nodes}, [])
 
     assert doctor.run(open_stack(pulumi, AZURE, connect_to(machines)), False) == 1
-    assert capsys.readouterr().out.startswith(
+    verdict, finding, *_ = capsys.readouterr().out.split("\n\n")
+    assert verdict.startswith("Not healthy: Pulumi's state does not contain manager-0")
+    assert finding.startswith(
         "1. Pulumi's state does not contain manager-0, but the stack's outputs do."
     )
     with pytest.raises(

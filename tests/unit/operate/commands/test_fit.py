@@ -86,9 +86,16 @@ class Stack:
         ]
         status = {"State": "running", "ContainerStatus": {"ContainerID": "c1"}}
         task = samples.make_task(ServiceID="id-monitoring_prometheus", Status=status)
+        membership = {
+            "ControlAvailable": True,
+            "LocalNodeState": "active",
+            "NodeID": "id-manager-0",
+            "Cluster": {"ID": "swarm"},
+        }
         return {
             "/containers/json": [],
-            "/info": {"Swarm": {"ControlAvailable": True}},
+            "/configs": [],
+            "/info": {"Swarm": membership},
             "/nodes": nodes,
             "/services": self.services,
             "/tasks": [task],

@@ -2,14 +2,20 @@
 
 import asyncio
 import dataclasses
-import json
 import re
 import subprocess
 
 import pytest
 
 from azure_swarm.engine_api import disk
-from azure_swarm.operate.health import causes, doctor, endpoints, inspection
+from azure_swarm.operate.health import (
+    causes,
+    doctor,
+    endpoints,
+    inspection,
+    outages,
+    verdicts,
+)
 from azure_swarm.operate.health.observations import Host, HostReport
 from azure_swarm.operate.messages import Finding
 from azure_swarm.operate.stack import state
@@ -28,7 +34,7 @@ def _make_spec(application, *constraints):
     return spec | {"Labels": {"com.docker.stack.namespace": application}}
 
 
-def _make_tasks(service, *states):
+def _make_tasks(service, spec, *states):
     return [
         samples.make_task(
             task_state,
@@ -36,7 +42,12 @@ def _make_tasks(service, *states):
             ID=f"{service}-{number}",
             ServiceID=f"id-{service}",
             NodeID="" if task_state == "pending" else "id-worker-1",
-            Status={"State": task_state, "Err": "an error"},
+            Spec=spec["TaskTemplate"],
+            Status={
+                "State": task_state,
+                "Err": "an error",
+                "Timestamp": samples.format_time(3600 - 60 * number),
+            },
         )
         for number, task_state in enumerate(states)
     ]
@@ -47,11 +58,11 @@ def _observe(storage_state, database_tasks, others=None, **changes):
     database = _make_spec("shop")
     disk.follow(database)
     specs = {"shop_db": database, "shop_web": _make_spec("shop")}
-    tasks = _make_tasks("shop_db", *database_tasks)
-    tasks += _make_tasks("shop_web", "failed", "failed", "failed")
+    tasks = _make_tasks("shop_db", database, *database_tasks)
+    tasks += _make_tasks("shop_web", specs["shop_web"], "failed", "failed", "failed")
     for name, (spec, states) in (others or {}).items():
         specs[name] = spec
-        tasks += _make_tasks(name, *states)
+        tasks += _make_tasks(name, spec, *states)
 
     nodes = [
         samples.make_node("manager-0", "manager"),
@@ -115,6 +126,8 @@ def test_the_text_has_one_command_and_then_the_symptoms():
         "   - Node worker-0 is down: the managers do not hear from it.",
         "   - 1 task of service shop_db cannot be scheduled.",
         "   - Task shop_web.1 keeps restarting: it has failed 3 times.",
+        "   - Service shop_db runs 0 of 1 task.",
+        "   - Service shop_web runs 0 of 1 task.",
         "   - http://a/ (shop_web:80) does not respond: no answer: timed out.",
     ]
 
@@ -122,7 +135,7 @@ def test_the_text_has_one_command_and_then_the_symptoms():
 def test_symptoms_have_no_advice_in_json():
     observation = _observe_outage()
 
-    report = json.loads(doctor.make_json(observation, doctor.examine(observation), []))
+    report = doctor.make_report(observation, doctor.examine(observation))
 
     (finding,) = report["findings"]
     assert {tuple(symptom) for symptom in finding["symptoms"]} == {("what", "lines")}
@@ -174,7 +187,8 @@ def test_only_a_full_data_disk_explains_failing_services(used, findings):
 
     summary = _summarize(_observe("ready", ["failed"] * 3, hosts=hosts))
 
-    assert next(iter(summary)) == f"The data disk is {used:.0%} full."
+    # A mere risk comes after the causes of an outage.
+    assert list(summary)[-1] == f"The data disk is {used:.0%} full."
     assert len(summary) == findings
 
 
@@ -194,6 +208,42 @@ def test_hosts_that_still_serve_are_not_restarted(answer, command):
     )
 
     assert [finding.command for finding in doctor.examine(observation)] == [command]
+
+
+@pytest.mark.parametrize(
+    ("node_state", "command", "restarted"),
+    [
+        ("down", "make recover", ["worker-0"]),
+        ("ready", "make recover HOST=worker-0", []),
+    ],
+)
+def test_doctor_names_a_host_that_recover_restarts_only_by_name(
+    node_state, command, restarted
+):
+    observation = _observe(node_state, ["running"], hosts=_observe_outage().hosts)
+
+    survey = outages.make_survey(observation)
+
+    assert doctor.examine(observation)[0].command == command
+    assert survey.list_revivable("") == restarted
+    assert survey.list_revivable("worker-0") == ["worker-0"]
+
+
+def test_the_only_manager_explains_a_failing_url_although_the_swarm_is_unknown():
+    observation = samples.make_observation(
+        hosts=[Host("manager-0")],
+        desired=state.DesiredSwarm(
+            {"manager-0": {"role": "manager"}}, {"shop_web": samples.make_spec()}
+        ),
+        machines=["jump", "manager-0"],
+        stopped=["manager-0"],
+        is_skipped=True,
+        swarm=None,
+        answers={"shop_web:80": _NO_ANSWER},
+    )
+
+    assert list(_summarize(observation)) == ["Machine manager-0 is stopped."]
+    assert verdicts.make(observation).headline == "Down: machine manager-0 is stopped"
 
 
 def test_a_host_whose_report_failed_is_not_restarted():
@@ -228,7 +278,7 @@ def test_a_hanging_engine_costs_one_timeout(monkeypatch):
     first, *_ = doctor.examine(inspection.observe(stack))
 
     assert first.what == "The engine of host worker-0 does not respond."
-    assert durations == [pytest.approx(CONNECT_SECONDS, abs=1)]
+    assert sum(durations) == pytest.approx(CONNECT_SECONDS, abs=1)
 
 
 def test_unused_copies_are_measured_and_removed_by_the_printed_command(tmp_path):

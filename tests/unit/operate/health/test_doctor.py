@@ -7,22 +7,24 @@ import json
 
 import pytest
 
+from azure_swarm.boot import first_boot
 from azure_swarm.hints import Hints
 from azure_swarm.operate.health import (
     doctor,
     failed_releases,
+    jobs,
     port_checks,
+    replica_checks,
     site_checks,
     swarm_checks,
     volume_checks,
 )
-from azure_swarm.operate.health.local_machine import Condition
 from azure_swarm.operate.health.observations import Host, HostReport, Observation
 from azure_swarm.operate.messages import Finding
 from azure_swarm.operate.stack import state
 from tests.unit.operate import samples
 
-RECREATE = "make refresh && make up"
+RECREATE = "make refresh && make up KEEP_IMAGES=1"
 DAY = 86_400.0
 
 
@@ -56,6 +58,8 @@ def test_every_check_of_the_modules_is_run():
             swarm_checks,
             volume_checks,
             failed_releases,
+            jobs,
+            replica_checks,
             port_checks,
             site_checks,
             doctor,
@@ -133,17 +137,15 @@ def test_the_text_numbers_findings_and_quotes_lines():
     )
 
 
-def test_the_json_has_machine_hosts_and_findings():
-    text = doctor.make_json(
+def test_the_json_has_hosts_and_findings():
+    result = doctor.make_report(
         samples.make_observation(),
         [Finding("It is wrong.", "Because.", "make up")],
-        [Condition("IPv6", "available")],
     )
 
-    assert json.loads(text) == {
+    assert json.loads(json.dumps(result)) == {
         "stack": "dev",
         "hosts": ["manager-0", "worker-0"],
-        "machine": [{"name": "IPv6", "found": "available", "command": ""}],
         "findings": [
             {
                 "what": "It is wrong.",
@@ -216,19 +218,22 @@ def test_if_no_host_is_reachable_the_connection_is_suspected():
 
 
 def test_a_jump_host_whose_installation_failed_is_replaced():
-    observation = samples.make_observation(jump_failure="Cloud-init failed.")
+    observation = samples.make_observation(
+        jump_name="jump", jump_setup='{"status": "error"}'
+    )
 
     assert take_only(doctor.check_jump_host(observation)) == Finding(
         "The jump host is not fully installed.",
-        "Cloud-init failed. Set jumpSize to another size first, which replaces the jump host.",
-        "make up",
+        "Cloud-init failed on host 'jump': error. "
+        "Set jumpSize to another size first, which replaces the jump host.",
+        "make up KEEP_IMAGES=1",
     )
 
 
 def test_a_jump_host_that_retries_its_setup_is_not_replaced():
-    failure = "Cloud-init failed on host 'jump': its setup is unfinished."
+    setup = json.dumps({"status": first_boot.UNFINISHED})
 
-    finding = take_only(doctor.examine(samples.make_observation(jump_failure=failure)))
+    finding = take_only(doctor.examine(samples.make_observation(jump_setup=setup)))
 
     assert finding.command == "make doctor"
 
@@ -295,7 +300,7 @@ def test_a_drained_host_may_refuse_connections():
             "expires in 30.0 days",
             "make ssh HOST=manager-0 CMD='docker swarm ca --rotate'",
         ),
-        ("SSH host", 10, "expires in 10.0 days", "make up"),
+        ("SSH host", 10, "expires in 10.0 days", "make up KEEP_IMAGES=1"),
     ],
 )
 def test_a_certificate_that_soon_expires_is_found(kind, days, what, command):

@@ -5,7 +5,13 @@ import dataclasses
 import pytest
 
 from azure_swarm.engine_api import Service
-from azure_swarm.operate.health import deployed, doctor, failed_releases, status
+from azure_swarm.operate.health import (
+    doctor,
+    failed_releases,
+    reports,
+    status,
+    verdicts,
+)
 from tests.unit.operate import samples
 
 _GOOD = samples.make_spec()
@@ -46,8 +52,8 @@ def test_status_fails_and_the_only_advice_is_a_rollback(observation):
     (finding,) = doctor.examine(observation)
 
     assert (finding.command, finding.lines) == (_ROLLBACK, ("Parse error",))
-    assert deployed.get_exit_code(observation) == 1
-    assert _ROLLBACK in status.make_text(outputs, observation)
+    assert reports.get_exit_code(observation) == 1
+    assert verdicts.make(observation).make_text().endswith(f"\n> {_ROLLBACK}")
     assert status.make_report(outputs, observation)["failed"] == ["shop_web"]
 
 

@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from azure_swarm import operate, ssh
 from azure_swarm.hints import Hints
-from azure_swarm.operate.health import inspection
+from azure_swarm.operate.health import doctor, inspection, verdicts
 from azure_swarm.operate.health.observations import Host
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
 from azure_swarm.providers.swarm.types import host_ready
@@ -59,6 +59,7 @@ def make_deployed(outputs=None, resources=None):
         outputs = {"access": ACCESS, "operatorKey": "key"}
     if resources is None:
         resources = make_resources()
+    resources = [{"urn": f"urn::{n}", **item} for n, item in enumerate(resources)]
     return FakePulumi({"deployment": {"resources": resources}}, outputs, read_only=True)
 
 
@@ -112,6 +113,21 @@ def make_machines(*names):
     return machines
 
 
+def make_running(pulumi):
+    """Return the default swarm, in which the services of a stack run."""
+    machines = make_machines()
+
+    async def deploy():
+        engine = await machines.engine("manager-0")
+        for name, spec in open_stack(pulumi).swarm.services.items():
+            await engine.request("POST", "/services/create", body=spec | {"Name": name})
+        for _ in range(10):
+            machines.step()
+
+    virtual_time.run(deploy())
+    return machines
+
+
 def connect_to(machines):
     return lambda _way, work: virtual_time.run(work(machines))
 
@@ -125,10 +141,15 @@ def observe(machines):
     return inspection.observe(open_stack(make_deployed(), connect=connect_to(machines)))
 
 
+def inspect_swarm(machines):
+    """Return the swarm, and the key `trouble` of `status --json`."""
+    stack = open_stack(make_deployed(), connect=connect_to(machines))
+    seen = inspection.observe_hosts(stack)
+    return seen.swarm, verdicts.describe_trouble(seen)
+
+
 def test_a_manager_describes_the_swarm(machines):
-    swarm, error = inspection.inspect_swarm(
-        open_stack(make_deployed(), connect=connect_to(machines))
-    )
+    swarm, error = inspect_swarm(machines)
 
     assert swarm is not None
     assert [swarm.name_node(node["ID"]) for node in swarm.nodes] == [
@@ -142,9 +163,7 @@ def test_a_manager_describes_the_swarm(machines):
 def test_without_a_quorum_the_errors_of_all_managers_are_returned(machines):
     machines.kill("manager-0")
 
-    swarm, error = inspection.inspect_swarm(
-        open_stack(make_deployed(), connect=connect_to(machines))
-    )
+    swarm, error = inspect_swarm(machines)
 
     assert swarm is None
     assert error == (
@@ -157,19 +176,15 @@ def test_a_locked_manager_is_named_with_the_command_that_unlocks_it(machines):
     machines.all["manager-1"].disk_key = "SWMKEY"
     machines.restart("manager-1")
 
-    _, error = inspection.inspect_swarm(
-        open_stack(make_deployed(), connect=connect_to(machines))
-    )
+    _, error = inspect_swarm(machines)
 
-    assert error == "Manager manager-1 is locked: 'make unlock' unlocks it"
+    assert error == "Manager manager-1 is locked. Run 'make unlock'"
 
 
 def test_managers_that_slept_too_long_are_named_with_the_command_that_helps(machines):
     machines.expire("manager-0", "manager-1")
 
-    swarm, error = inspection.inspect_swarm(
-        open_stack(make_deployed(), connect=connect_to(machines))
-    )
+    swarm, error = inspect_swarm(machines)
 
     assert swarm is None
     assert (
@@ -178,15 +193,9 @@ def test_managers_that_slept_too_long_are_named_with_the_command_that_helps(mach
     )
 
 
-def test_without_connection_settings_the_swarm_is_unknown(machines):
-    swarm, error = inspection.inspect_swarm(
-        open_stack(make_deployed({"nodes": []}), connect=connect_to(machines))
-    )
-
-    assert (swarm, error.partition(",")[0]) == (
-        None,
-        "The stack has no output 'access'",
-    )
+def test_missing_connection_settings_are_explained():
+    with pytest.raises(operate.ToolError, match="The stack has no output 'access'"):
+        inspection.observe_hosts(open_stack(make_deployed({"nodes": []})))
 
 
 def test_every_host_reports(machines):
@@ -217,15 +226,19 @@ def test_the_registry_logins_of_services_are_tried(machines):
 
 
 @pytest.mark.parametrize(
-    ("status", "failure"),
-    [("done", ""), ("error", "Cloud-init failed on host 'jump-0': error.")],
+    ("status", "failures"),
+    [("done", []), ("error", ["Cloud-init failed on host 'jump-0': error"])],
 )
-def test_the_jump_host_tells_whether_its_installation_failed(machines, status, failure):
+def test_the_jump_host_tells_whether_its_installation_failed(
+    machines, status, failures
+):
     machines.all["jump-0"] = memory_swarm.Machine(
         "jump-0", "10.0.0.9", cloud_init=json.dumps({"status": status})
     )
 
-    assert observe(machines).jump_failure == failure
+    findings = doctor.check_jump_host(observe(machines))
+
+    assert [finding.why.partition(". ")[0] for finding in findings] == failures
 
 
 def test_only_the_logs_of_restart_loops_are_read(machines):

@@ -84,7 +84,7 @@ def test_a_service_may_have_lost_its_port():
 
     (finding,) = port_checks.check_ports(observation)
 
-    assert finding.command == "make refresh && make up"
+    assert finding.command == "make refresh && make up KEEP_IMAGES=1"
 
 
 def test_hosts_that_leave_do_not_blame_the_service():

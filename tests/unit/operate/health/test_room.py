@@ -85,7 +85,8 @@ def test_full_hosts_come_with_the_number_of_workers_that_is_enough():
         "tasks wanted, 9 fit.\n   A worker has capacity for 3, and hosts are not added "
         "automatically. Set workers to 4, or lower the range in "
         "azure-swarm.replicas.\n   > sandbox/run pulumi config set workers 4 -s dev && "
-        "make up KEEP_IMAGES=1\n\n"
+        "make up KEEP_IMAGES=1\n"
+        "   Symptoms:\n   - Service shop_web runs 9 of 12 tasks.\n\n"
         "1 finding"
     )
 

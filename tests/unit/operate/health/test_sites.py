@@ -92,6 +92,12 @@ def make_pulumi(proxy, *urls):
     return test_inspection.make_deployed(outputs, resources)
 
 
+def end_update(pulumi, seconds, cloud=AZURE):
+    """End an update whose services all run, and return the exit code."""
+    connect = test_inspection.connect_to(test_inspection.make_running(pulumi))
+    return deployed.wait_and_show(open_stack(pulumi, cloud, connect), seconds)
+
+
 def survey(pulumi, cloud=AZURE):
     plan = site_probes.find_plan(pulumi.outputs)
     return operate.run(site_probes.take_survey(open_stack(pulumi, cloud), plan))
@@ -111,9 +117,10 @@ def test_up_prints_a_curl_command_for_each_site_in_the_sandbox(proxy, dns, capsy
     proxy.certify(SHOP)
     pulumi = make_pulumi(proxy, f"https://{SHOP}", f"http://{BLOG}/a b;{{c}}")
 
-    assert deployed.wait_and_show(open_stack(pulumi), 0) == 0
+    assert end_update(pulumi, 0, SANDBOX) == 0
 
-    table, commands = capsys.readouterr().out.split("\n\n")
+    table, commands, verdict = capsys.readouterr().out.split("\n\n")
+    assert verdict.startswith("Healthy. ")
     assert [line.split("  ")[-1].strip() for line in table.splitlines()] == [
         "CERTIFICATE",
         "60 days left",
@@ -140,9 +147,9 @@ def test_up_waits_for_the_first_certificate_and_says_so(proxy, monkeypatch, caps
 
     monkeypatch.setattr(terminal, "log", log)
 
-    assert deployed.wait_and_show(open_stack(make_pulumi(proxy), AZURE), 60) == 0
+    assert end_update(make_pulumi(proxy), 60) == 0
     assert said[-1].startswith(f"Waiting for the certificate of {SHOP}: ")
-    assert capsys.readouterr().out.endswith("60 days left\n")
+    assert "60 days left\n\nHealthy. " in capsys.readouterr().out
 
 
 def test_up_waits_until_all_proxies_have_the_routes(proxy):
@@ -151,7 +158,7 @@ def test_up_waits_until_all_proxies_have_the_routes(proxy):
     versions = iter(["new"] * 10 + ["old", "new"] * 20)
     proxy.routes = itertools.chain(versions, itertools.repeat("new"))
 
-    assert deployed.wait_and_show(open_stack(make_pulumi(proxy), AZURE), 60) == 0
+    assert end_update(make_pulumi(proxy), 60) == 0
     assert list(versions) == []
 
 
@@ -177,7 +184,7 @@ def test_up_fails_if_a_site_does_not_work_in_time(proxy, change, text, capsys):
     proxy.certify(SHOP)
     change(proxy)
 
-    assert deployed.wait_and_show(open_stack(make_pulumi(proxy), AZURE), 0) == 1
+    assert end_update(make_pulumi(proxy), 0) == 1
     assert text in capsys.readouterr().out
 
 
@@ -185,7 +192,7 @@ def test_up_does_not_wait_for_a_name_that_leads_elsewhere(proxy, dns, capsys):
     dns[SHOP] = [HERE, "2001:db8::1"]
     pulumi = make_pulumi(proxy, f"https://{SHOP}", f"https://{BLOG}")
 
-    assert deployed.wait_and_show(open_stack(pulumi, AZURE), 60) == 0
+    assert end_update(pulumi, 60) == 0
 
     output = capsys.readouterr()
     assert "Waiting" not in output.err
@@ -193,13 +200,32 @@ def test_up_does_not_wait_for_a_name_that_leads_elsewhere(proxy, dns, capsys):
         "NAME               TYPE  VALUE      CURRENT DNS\n"
         "blog.example.org.  A     127.0.0.1  nothing\n"
         "shop.example.org.  A     127.0.0.1  127.0.0.1, 2001:db8::1\n"
+        f"\nHealthy. Release unknown. https://{SHOP}\n"
     )
+
+
+@pytest.mark.parametrize(
+    ("response", "code", "verdict"),
+    [
+        (200, 0, "Healthy."),
+        (502, 1, f"Down: https://{SHOP} (shop_web) does not respond"),
+    ],
+)
+def test_a_cdn_does_not_hide_a_failing_site(
+    proxy, dns, response, code, verdict, capsys
+):
+    proxy.certify(SHOP)
+    proxy.statuses[f"{SHOP}/"] = response
+    dns[SHOP] = ["192.0.2.7"]
+
+    assert end_update(make_pulumi(proxy), 0) == code
+    assert f"\n\n{verdict}" in capsys.readouterr().out
 
 
 def test_a_certificate_of_another_authority_is_named_and_no_failure(proxy, capsys):
     proxy.certify(SHOP, issuer="(STAGING) \x1b[2JWannabe\nR11")
 
-    assert deployed.wait_and_show(open_stack(make_pulumi(proxy), AZURE), 0) == 0
+    assert end_update(make_pulumi(proxy), 0) == 0
     assert (
         "60 days left, from '(STAGING) Wannabe R11', which this machine does not trust"
         in capsys.readouterr().out
@@ -337,7 +363,7 @@ def test_doctor_quotes_why_a_proxy_has_old_routes(proxy):
     assert finding.lines == (
         "sites_proxy: cannot decode configuration data: field not found, node: rulee",
     )
-    assert finding.command == "make status"
+    assert finding.command == "make logs SERVICE=sites_proxy"
 
 
 def test_doctor_advises_no_restart_against_a_rate_limit(proxy):
@@ -392,7 +418,7 @@ def test_http_500_is_reported_as_a_response_of_the_application(proxy, monkeypatc
     monkeypatch.setattr(terminal, "log", log)
 
     (finding,) = examine(make_pulumi(proxy))
-    deployed.wait_and_show(open_stack(make_pulumi(proxy), AZURE), 60)
+    end_update(make_pulumi(proxy), 60)
 
     assert "responds with 500" in finding.what
     assert "make rollback" in finding.why
@@ -505,7 +531,7 @@ def test_a_certificate_is_read_through_the_proxy_of_the_environment(proxy, monke
 def test_nobody_expects_a_certificate_that_no_authority_gives(proxy, name, capsys):
     pulumi = make_pulumi(proxy, f"https://{name}")
 
-    assert deployed.wait_and_show(open_stack(pulumi), 0) == 0
+    assert end_update(pulumi, 0, SANDBOX) == 0
     assert (
         "none: no CA issues certificates for this name\n\ncurl --noproxy '*' --insecure "
         in (capsys.readouterr().out)

@@ -3,6 +3,7 @@
 import pytest
 
 from azure_swarm.operate.health import doctor, spreading
+from azure_swarm.operate.stack import state
 from tests.unit.operate import samples
 
 VOLUME = {"Image": samples.IMAGE, "Mounts": [{"Type": "volume", "Source": "data"}]}
@@ -16,10 +17,17 @@ def observe(hosts, availability="active", **template):
         *samples.make_swarm().nodes,
         samples.make_node("worker-1", Availability=availability),
     ]
-    tasks = [samples.make_task(NodeID=f"id-{host}") for host in hosts]
+    tasks = [
+        samples.make_task(NodeID=f"id-{host}", Slot=slot)
+        for slot, host in enumerate(hosts, 1)
+    ]
     services = [samples.make_service(spec)]
     swarm = samples.make_swarm(nodes=nodes, services=services, tasks=tasks)
-    return samples.make_observation(swarm=swarm)
+    members = samples.make_observation().desired.nodes | {
+        "worker-1": {"role": "worker"}
+    }
+    desired = state.DesiredSwarm(members, {"shop_web": spec})
+    return samples.make_observation(swarm=swarm, desired=desired)
 
 
 def test_an_empty_worker_is_a_hint_and_nothing_wrong():

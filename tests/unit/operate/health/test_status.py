@@ -1,6 +1,6 @@
 """The tables of `make up` and `make status`."""
 
-from azure_swarm.operate.health import endpoints, status
+from azure_swarm.operate.health import endpoints, status, verdicts
 from azure_swarm.operate.stack import pulumi_cli, state
 from tests.unit.operate import samples
 from tests.unit.operate.health.test_swarm_checks import end_server, end_tasks
@@ -62,7 +62,11 @@ def test_changes_name_hosts_and_services_and_count_the_rest():
 
 def observe(answers, desired, swarm, error):
     return samples.make_observation(
-        answers=answers, desired=desired, swarm=swarm, swarm_error=error
+        urls=OUTPUTS["ingress"],
+        answers=answers,
+        desired=desired,
+        swarm=swarm,
+        swarm_error=error,
     )
 
 
@@ -74,6 +78,8 @@ def test_the_text_shows_nodes_services_and_addresses():
     )
 
     assert text == (
+        "No manager responds, so these are the outputs of the last deployment.\n"
+        "\n"
         "NODE          ROLE     ADDRESS    ZONE\n"
         "manager-0-bb  manager  10.80.1.5  -\n"
         "worker-0-aa   worker   10.80.1.6  2\n"
@@ -112,12 +118,13 @@ def test_the_json_has_full_digests():
 def test_a_stack_without_applications_shows_its_nodes():
     deployed = status.make_status("dev", {"nodes": OUTPUTS["nodes"]})
 
-    assert (
-        status.make_text(deployed, observe({}, state.DesiredSwarm(), None, "")).count(
-            "\n\n"
-        )
-        == 0
-    )
+    lines = status.tabulate_outputs(deployed).split("\n")
+
+    assert [line.split()[0] for line in lines] == [
+        "NODE",
+        "manager-0-bb",
+        "worker-0-aa",
+    ]
 
 
 def show(swarm):
@@ -205,36 +212,27 @@ def test_a_task_without_a_node_is_shown_with_its_error():
     assert "failed" not in text
 
 
-def test_without_a_manager_the_text_shows_the_outputs_and_the_reason():
-    deployed = status.make_status("dev", OUTPUTS)
+def test_without_a_manager_the_verdict_has_the_reason():
+    desired = samples.make_observation().desired
+    seen = observe({"shop_edge:80": BAD}, desired, None, "manager-0: no leader")
 
-    text = status.make_text(
-        deployed,
-        observe(
-            {"shop_edge:80": BAD}, state.DesiredSwarm(), None, "manager-0-bb: no leader"
-        ),
-    )
+    text = status.make_text(status.make_status("dev", OUTPUTS), seen)
 
-    assert text.startswith(
-        "No manager responds, so these are the outputs of the last deployment. "
-        "manager-0-bb: no leader.\n"
-        "\nNODE          ROLE"
-    )
+    assert "manager-0: no leader" in verdicts.make(seen).make_text()
     assert "no answer: timed out" in text
 
 
-def test_a_manager_that_does_not_answer_is_shown_beneath_the_tables():
-    deployed = status.make_status("dev", OUTPUTS)
-    desired = samples.make_observation().desired
-
-    text = status.make_text(
-        deployed,
-        observe(
-            {"shop_edge:80": GOOD}, desired, samples.make_swarm(), "manager-1 is locked"
-        ),
+def test_a_locked_manager_is_in_the_verdict_while_another_manager_responds():
+    locked = samples.make_host(
+        "manager-1", info={"Swarm": {"LocalNodeState": "locked"}}
     )
+    seen = samples.make_observation(hosts=[samples.make_host("manager-0"), locked])
 
-    assert "\n\nTROUBLE manager-1 is locked\n\n" in text
+    assert verdicts.make(seen).make_text().splitlines() == [
+        "Not healthy: manager manager-1 is locked. Release unknown. http://a/",
+        "With autolock, a manager needs a key after each restart.",
+        "> make unlock",
+    ]
 
 
 def test_the_json_of_a_swarm_has_the_rows_the_quorum_and_the_drift():

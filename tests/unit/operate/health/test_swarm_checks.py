@@ -1,7 +1,6 @@
 """The checks of `make doctor` on the swarm: each with a snapshot in which one thing is wrong."""
 
 import dataclasses
-import datetime
 
 import pytest
 
@@ -11,7 +10,7 @@ from azure_swarm.operate.messages import Finding
 from azure_swarm.operate.stack import state
 from tests.unit.operate import samples
 
-RECREATE = "make refresh && make up"
+RECREATE = "make refresh && make up KEEP_IMAGES=1"
 FILES = {"shop": "examples/shop/compose.yaml"}
 
 
@@ -31,7 +30,7 @@ def test_nodes_that_the_state_has_lost_are_taken_over_by_an_up():
         "Pulumi's state does not contain manager-0, worker-0, but the stack's outputs do.",
         "'refresh' removes unreachable nodes from the state. "
         "'up' adopts the nodes that are still running, and recreates the others.",
-        "make up",
+        "make up KEEP_IMAGES=1",
     )
 
 
@@ -52,8 +51,8 @@ def test_a_lost_quorum_is_recovered_on_a_surviving_manager():
         "The swarm has lost its quorum.",
         "1 of 3 managers can be reached (no leader). Without a majority nothing can be "
         "changed, but tasks keep running. Bring manager-1 or manager-2 back. If they "
-        "are permanently lost, let manager-0 continue alone, then run 'refresh' and "
-        "'up'.",
+        "are permanently lost, let manager-0 continue alone, then run "
+        f"'{RECREATE}'.",
         "make ssh HOST=manager-0 CMD='docker swarm init --force-new-cluster "
         "--advertise-addr 10.0.0.1 > /dev/null'",
     )
@@ -168,7 +167,7 @@ def test_an_up_removes_a_node_that_never_finished_joining():
 
     assert (
         take_only(swarm_checks.check_nodes(change_swarm(nodes=[node]))).command
-        == "make up"
+        == "make up KEEP_IMAGES=1"
     )
 
 
@@ -179,7 +178,7 @@ def test_drift_is_reverted_by_refresh_and_up():
 
     assert take_only(swarm_checks.check_drift(observation)) == Finding(
         "Drift of service shop_web Mode.Replicated.Replicas: expected 1, found 3.",
-        "Someone changed it by hand, or a deployment failed or was interrupted. "
+        "Someone changed it by hand, or an update was interrupted. "
         "'refresh' records the change, and 'up' overwrites it with your checkout.",
         RECREATE,
     )
@@ -348,17 +347,15 @@ def test_the_constraint_of_a_leave_under_way_is_fine():
 
 
 @pytest.mark.parametrize(
-    ("files", "source", "command"),
+    ("files", "source"),
     [
-        ({}, "", "make up"),
-        (
-            FILES,
-            " (services.web in examples/shop/compose.yaml)",
-            "${EDITOR:-vi} examples/shop/compose.yaml && make up",
-        ),
+        ({}, ""),
+        (FILES, " (services.web in examples/shop/compose.yaml)"),
+        ({"shop": "../compose.yaml"}, " (services.web in compose.yaml)"),
     ],
+    ids=["unknown file", "in the project", "in the repository's root"],
 )
-def test_a_failed_update_is_found_with_the_swarms_message(files, source, command):
+def test_a_failed_update_is_found_with_the_swarms_message(files, source):
     update = {"State": "rollback_completed", "Message": "rollback completed."}
     swarm = samples.make_swarm(
         services=[samples.make_service(samples.make_spec(), UpdateStatus=update)]
@@ -371,7 +368,7 @@ def test_a_failed_update_is_found_with_the_swarms_message(files, source, command
     ) == Finding(
         "The update of service shop_web is rollback_completed.",
         f"The swarm says: rollback completed. Fix the image or the compose file{source}.",
-        command,
+        "make up",
     )
 
 
@@ -405,7 +402,7 @@ def test_a_restart_loop_is_found_with_the_last_output():
         "The last task ended with: task: non-zero exit (3). Fix the image, the compose "
         "file (services.web in examples/shop/compose.yaml), or what the service "
         "depends on.",
-        "${EDITOR:-vi} examples/shop/compose.yaml && make up",
+        "make up",
         ("no database",),
     )
 
@@ -437,54 +434,6 @@ def test_the_restart_loop_of_a_global_service_names_the_node():
     assert finding.what.startswith("Task shop_web on worker-0 keeps restarting")
 
 
-def start_task(seconds, **changes):
-    """Return a task that has run for some seconds."""
-    started = datetime.datetime.fromtimestamp(
-        samples.NOW - seconds, datetime.UTC
-    ).isoformat()
-    return samples.make_task(
-        Status={"State": "running", "Timestamp": started}, **changes
-    )
-
-
-@pytest.mark.parametrize(
-    ("tasks", "loops"),
-    [
-        pytest.param(make_failures(2), False, id="two failures"),
-        pytest.param([*make_failures(3), start_task(60)], True, id="has just started"),
-        pytest.param(
-            [*make_failures(3), start_task(600)], False, id="has run for a while"
-        ),
-        pytest.param(
-            [*make_failures(3), start_task(60, Spec={"new": 1})],
-            False,
-            id="runs another spec",
-        ),
-        pytest.param(
-            [
-                {**make_failures(3)[0], "Spec": {"old": 1}},
-                *make_failures(3)[1:],
-                start_task(60),
-            ],
-            False,
-            id="one failure was of a reverted release",
-        ),
-        pytest.param(
-            [*make_failures(3, "swarm is not active"), start_task(60)],
-            False,
-            id="its host was booting",
-        ),
-        pytest.param(
-            [{**task, "ServiceID": "gone"} for task in make_failures(3)],
-            False,
-            id="service was removed",
-        ),
-    ],
-)
-def test_what_counts_as_a_restart_loop(tasks, loops):
-    assert bool(swarm_checks.check_restart_loops(change_swarm(tasks=tasks))) is loops
-
-
 @pytest.mark.parametrize(
     ("is_database", "advice"),
     [
@@ -495,9 +444,10 @@ def test_what_counts_as_a_restart_loop(tasks, loops):
 def test_a_restart_loop_of_a_new_image_suggests_a_rollback(is_database, advice):
     spec = samples.make_spec() | {"Labels": {"azure-swarm.database": is_database}}
     services = [samples.make_service(spec)]
-    earlier = samples.make_task(
-        ID="earlier",
-        Status={"State": "shutdown"},
+    earlier = samples.make_timed_task(
+        "shutdown",
+        9000,
+        3700,
         Spec={"ContainerSpec": {"Image": "shop/web:old"}},
     )
 
@@ -514,13 +464,15 @@ def end_tasks(*states, condition="any", seconds=10, **service):
     spec["TaskTemplate"]["RestartPolicy"] = {"Condition": condition}
     tasks = []
     for number, ended in enumerate(states):
-        time = datetime.datetime.fromtimestamp(
-            samples.NOW - number * seconds, datetime.UTC
-        )
-        status = {"State": ended, "Timestamp": time.isoformat()}
+        age = number * seconds
         tasks.append(
-            samples.make_task(ended, number, Spec=spec["TaskTemplate"], Status=status)
+            samples.make_timed_task(
+                ended, age + seconds, age, Spec=spec["TaskTemplate"]
+            )
         )
+    if condition == "any":
+        # The next task waits for the restart delay.
+        tasks.append(samples.make_timed_task("ready", 0, 0, Spec=spec["TaskTemplate"]))
 
     services = [samples.make_service(spec, **service)]
     nodes = samples.make_observation().desired.nodes

@@ -152,15 +152,20 @@ OURS = {"Labels": {"com.docker.stack.namespace": "shop"}}
 )
 def test_a_volume_keeps_its_options(options, found, differs):
     mount = {"Type": "volume", "Source": "data", "VolumeOptions": options}
-    task = samples.make_task(Spec={"ContainerSpec": {"Mounts": [mount]}})
-
-    findings = examine(
-        swarm=samples.make_swarm(tasks=[task]),
+    spec = samples.make_spec()
+    spec["TaskTemplate"]["ContainerSpec"]["Mounts"] = [mount]
+    task = samples.make_task(Spec=spec["TaskTemplate"])
+    observation = samples.make_observation(
+        swarm=samples.make_swarm(services=[samples.make_service(spec)], tasks=[task]),
         volumes={"worker-0": [{"Name": "data", "Options": found}]},
     )
 
+    findings = volume_checks.check_options(observation)
+
     what = "Volume data on worker-0 has other options than service shop_web asks for."
-    assert findings == [(what, "make up")] * differs
+    assert [(one.what, one.command) for one in findings] == [
+        (what, "make up")
+    ] * differs
 
 
 @pytest.mark.parametrize(

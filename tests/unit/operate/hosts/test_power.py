@@ -416,9 +416,8 @@ def test_a_stack_without_machines_is_explained(command):
 
 
 def test_up_refresh_status_and_doctor_name_the_command_at_once(switch, capsys):
-    def connect(*_):
-        raise AssertionError("nothing can answer")
-
+    # Any request to these hosts raises an AttributeError.
+    connect = connect_to(object())
     switch.stopped = {"manager-0"}
     advice = "manager-0 is stopped. Run 'make recover' to start it"
 
@@ -429,7 +428,9 @@ def test_up_refresh_status_and_doctor_name_the_command_at_once(switch, capsys):
     assert doctor.run(open_stack(make_stack(), connect=connect), False) == 1
     assert "1. Machine manager-0 is stopped." in capsys.readouterr().out
     assert status.run(open_stack(make_stack(), connect=connect)) == 1
-    assert advice in capsys.readouterr().out
+    verdict, _why, command, *_ = capsys.readouterr().out.splitlines()
+    assert verdict == "Not healthy: machine manager-0 is stopped. Release unknown."
+    assert command == "> make recover"
 
 
 def test_up_continues_without_a_stopped_worker(switch, capsys):
