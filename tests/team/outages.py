@@ -8,7 +8,7 @@ from azure_swarm.boot import host_names
 from azure_swarm.engine_api import disk as data_disk
 from azure_swarm.operate import clouds
 from azure_swarm.operate.access import openssh
-from azure_swarm.operate.health import endpoints, inspection
+from azure_swarm.operate.health import inspection
 from azure_swarm.operate.hosts import recovery
 from azure_swarm.providers.swarm.transport import manager_errors
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
@@ -145,7 +145,7 @@ class Outages:
         return [one for one in self._records.list_in(_GROUP) if one.token == token]
 
     def _support_doctor(self, monkeypatch):
-        """Let hosts return health reports, and skip the checks that need a network."""
+        """Let hosts return health reports, and skip the login to the registry."""
         run = labs.Machines.run
 
         async def run_or_report(machines, host, command, **options):
@@ -161,7 +161,6 @@ class Outages:
 
         find_nothing = mock.AsyncMock(return_value={})
         monkeypatch.setattr(labs.Machines, "run", run_or_report)
-        monkeypatch.setattr(endpoints, "probe_all", find_nothing)
         monkeypatch.setattr(inspection, "_list_refused_logins", find_nothing)
 
     def _run_ssh(self, _environment, host, command):
