@@ -128,23 +128,6 @@ def read_all(
     return settings
 
 
-def replace(
-    file: pathlib.Path, settings: Mapping[str, Any], folder: pathlib.Path
-) -> str:
-    """Return the contents of a stack settings file with the given settings overridden."""
-    name = projects.Project(folder).name
-    sections, config = _read_config(file)
-    others = {
-        key: value
-        for key, value in config.items()
-        if key.rpartition(":")[2] not in settings
-    }
-    replaced = {f"{name}:{key}": value for key, value in settings.items()}
-    sections["config"] = others | replaced
-    # JSON is valid YAML.
-    return json.dumps(sections)
-
-
 def parse(setting: Any) -> Any:
     """Return the value of a list or map setting, decoding it if it is a JSON string."""
     return json.loads(setting) if isinstance(setting, str) else setting

@@ -1,6 +1,6 @@
 """Keeps the data disk on the host that `recover` has moved it to.
 
-Both functions read the previous state, in which `recover` lists the hosts that the disk
+The functions read the previous state, in which `recover` lists the hosts that the disk
 has left. A checkout that still names such a host as `storageHost` must not move the disk
 back, because that host may be down, and a move causes downtime.
 """
@@ -21,7 +21,7 @@ from azure_swarm.engine_api import disk, homes
 
 def follow(disk_name: str, hosts: Sequence[plans.HostPlan]) -> list[plans.HostPlan]:
     """Return the hosts, with the `storage` label moved to the host that `recover` chose."""
-    previous = _find_attachment(disk_name)
+    previous = find_attachment(disk_name)
     labelled = [host for host in hosts if homes.STORAGE_LABEL in host.labels]
     configured = (labelled or hosts)[0].name
     current = host_names.strip_generation(previous.get("host", ""))
@@ -47,7 +47,7 @@ def list_former_hosts(disk_name: str, host: str) -> list[str]:
 
     Raise a `ComponentError` if `host` is one of them.
     """
-    previous = _find_attachment(disk_name)
+    previous = find_attachment(disk_name)
     former = list(previous.get(disk.FORMER_HOSTS, ()))
     current = host_names.strip_generation(previous.get("host", ""))
     wanted = host_names.strip_generation(host)
@@ -60,7 +60,8 @@ def list_former_hosts(disk_name: str, host: str) -> list[str]:
     return former if wanted == current else []
 
 
-def _find_attachment(disk_name: str) -> Mapping[str, Any]:
+def find_attachment(disk_name: str) -> Mapping[str, Any]:
+    """Return the outputs that a data disk's attachment had in the previous state."""
     return last_update.find("swarm:index:AttachedDisk", f"{disk_name}-place")
 
 

@@ -70,13 +70,11 @@ def _list_lost(name: str) -> list[str]:
     return [] if present.find_disk_gib(name) else _list_stored(name)
 
 
-def _find_attachment(name: str) -> Mapping[str, Any]:
-    return last_update.find("swarm:index:AttachedDisk", f"{name}-place")
-
-
 def _list_stored(name: str) -> list[str]:
     """List the data disk's volumes in the previous state."""
-    return sorted(disk.collect_volumes(_find_attachment(name).get("services", {})))
+    return sorted(
+        disk.collect_volumes(failover.find_attachment(name).get("services", {}))
+    )
 
 
 def label_host(hosts: Sequence[plans.HostPlan]) -> list[plans.HostPlan]:
@@ -228,7 +226,7 @@ class VolumeDisk(pulumi.ComponentResource):
         facts = {"sizeGib": args["size_gib"]}
         super().__init__("azure-swarm:components:VolumeDisk", name, facts, opts)
 
-        previous = _find_attachment(name)
+        previous = failover.find_attachment(name)
         # Azure does not shrink a disk, or the copy of a deleted disk's backup.
         size_gib = max(args["size_gib"], present_gib or int(previous.get("sizeGib", 0)))
         place = args["network"].place
@@ -304,7 +302,7 @@ def _choose_creation(name: str, source: str, allowed: Sequence[str]) -> dict[str
         return {"create_option": "Empty"}
     # Pulumi ignores this value while the disk exists. If `pulumi up --refresh` finds the disk
     # deleted, Azure rejects this copy instead of creating an empty disk.
-    disk_id = _find_attachment(name)["diskId"]
+    disk_id = failover.find_attachment(name)["diskId"]
     return {"create_option": "Copy", "source_resource_id": disk_id}
 
 

@@ -358,14 +358,6 @@ def test_an_installed_command_allows_an_address_by_itself(tmp_path, monkeypatch)
     )
 
 
-def test_a_copy_of_a_file_has_the_namespace_of_its_project(tmp_path):
-    folder = team.create_project(tmp_path, prod="{notes:workers: 1}")
-
-    text = settings_files.replace(folder / "Pulumi.prod.yaml", {"workers": 2}, folder)
-
-    assert text == '{"config": {"notes:workers": 2}}'
-
-
 @pytest.mark.parametrize("stack", ["dev", "without-a-file"])
 def test_another_program_has_our_defaults_and_is_refused_nothing(stack, tmp_path):
     (tmp_path / "Pulumi.yaml").write_text(

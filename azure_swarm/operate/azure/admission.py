@@ -146,7 +146,7 @@ class _LeaseRenewer:
         self.exports: list[Any] = []
         self.opened = concurrent.futures.Future[None]()
         self.ending = concurrent.futures.Future[None]()
-        self._cloud = cloud
+        self._azure = cloud.make_manager()
         self._lock = asyncio.Lock()
 
     async def keep(self, socket: str) -> None:
@@ -155,7 +155,6 @@ class _LeaseRenewer:
         This runs until the `ending` future completes.
         """
         ending = asyncio.wrap_future(self.ending)
-        self._azure = self._cloud.make_manager()
         try:
             await self._change(self._open, self.ids)
             async with await asyncio.start_unix_server(self._handle_request, socket):

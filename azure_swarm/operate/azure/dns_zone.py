@@ -103,18 +103,13 @@ async def list_foreign(
 ) -> list[str]:
     """List the IDs of DNS records pending creation that already exist with a different owner."""
     marks = takeover.index_new_records(export, subscription)
-    if not marks:
-        return []
-
     foreign = []
     azure = cloud.make_manager()
     for record, mark in marks.items():
-        try:
-            found = await azure.send("GET", record, version=_RECORDS.api_version)
-        except resource_manager.RequestRefused as error:
-            if error.is_gone:
-                continue
-            raise
+        request = azure.send("GET", record, version=_RECORDS.api_version)
+        found = await resource_manager.ignore_gone(request)
+        if found is None:
+            continue
         metadata = found["properties"].get("metadata") or {}
         if metadata.get(catalogue.RECORD_MARK) != mark:
             foreign.append(record)

@@ -5,10 +5,9 @@ host is stopped, the state names the new host, and only then does the disk move,
 steps as in `up`.
 """
 
-import contextlib
 import dataclasses
 import functools
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from azure_swarm import operate
@@ -30,7 +29,7 @@ from azure_swarm.operate.hosts import data_guard, outage
 from azure_swarm.operate.stack import state, storage_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.transport import resource_manager, waiting
+from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import (
@@ -44,7 +43,6 @@ from azure_swarm.providers.swarm.volumes import (
 
 # The managers declare a node down after three missed heartbeats, or later after an election.
 _NOTICE_SECONDS = 120
-_Connection = tuple[resource_manager.ResourceManager, SwarmClient]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -89,6 +87,7 @@ class Failover:
         self, stack: Stack, survey: outage.Survey, starting: Sequence[str] = ()
     ) -> None:
         self._stack = stack
+        self._azure = stack.cloud.make_manager()
         self._down = survey.down
         self._starting = starting
         self._machines = state.list_machines(stack.export)
@@ -117,34 +116,34 @@ class Failover:
         is_healthy = current in self._stack.swarm.nodes and condition is None
         target = wanted or (current if is_healthy else "")
 
-        async with self._open(hosts) as (azure, client):
-            await managed_disk.require_data_disk(azure, self._attachment["diskId"])
-            is_settled = not storage_state.find_abandoned_host(self._stack.swarm)
-            move = self._make_move(azure, client, current, may_force=False)
-            if target == current and is_settled and await move.is_complete():
-                return None
+        client = data_guard.make_client(self._stack, hosts)
+        await managed_disk.require_data_disk(self._azure, self._attachment["diskId"])
+        is_settled = not storage_state.find_abandoned_host(self._stack.swarm)
+        move = self._make_move(client, current, may_force=False)
+        if target == current and is_settled and await move.is_complete():
+            return None
 
-            data_disk = managed_disk.ManagedDisk(azure, self._attachment["diskId"])
-            facts = await copies.read_swarm(client)
-            users = [item for item in facts.services if disk.follows(item["Spec"])]
-            target = await self._choose(data_disk, facts, users, target)
+        data_disk = managed_disk.ManagedDisk(self._azure, self._attachment["diskId"])
+        facts = await copies.read_swarm(client)
+        users = [item for item in facts.services if disk.follows(item["Spec"])]
+        target = await self._choose(data_disk, facts, users, target)
 
-            owner = (await data_disk.find_machine()).lower()
-            names = {id_.lower(): name for name, id_ in self._machines.items()}
-            owner_name = names.get(owner, "")
-            try:
-                await self._refuse_data_loss(client, target)
-                await self._make_move(azure, client, target, may_force=False).plan()
-            except kit.ResourceError:
-                if owner_name not in ("", target):
-                    logical_name = host_names.strip_generation(owner_name)
-                    command = self._stack.hints.make("recover", TO=logical_name)
-                    terminal.log(
-                        f"The data disk is still on {owner_name}. "
-                        f"To run its services there instead, run '{command}'."
-                    )
-                raise
-            running = await disk_services.list_unfinished(client, users)
+        owner = (await data_disk.find_machine()).lower()
+        names = {id_.lower(): name for name, id_ in self._machines.items()}
+        owner_name = names.get(owner, "")
+        try:
+            await self._refuse_data_loss(client, target)
+            await self._make_move(client, target, may_force=False).plan()
+        except kit.ResourceError:
+            if owner_name not in ("", target):
+                logical_name = host_names.strip_generation(owner_name)
+                command = self._stack.hints.make("recover", TO=logical_name)
+                terminal.log(
+                    f"The data disk is still on {owner_name}. "
+                    f"To run its services there instead, run '{command}'."
+                )
+            raise
+        running = await disk_services.list_unfinished(client, users)
         services = [Service(item).name for item in running]
         return Plan(target, owner_name, owner_name in self._down, services)
 
@@ -222,13 +221,13 @@ class Failover:
         has_label = bool(storage_state.list_labelled(stack.swarm))
 
         async def move(hosts: Hosts) -> None:
-            async with self._open(hosts) as (azure, client):
-                if plan.must_stop_owner:
-                    await _wait_until_down(client, plan.owner)
-                if has_label:
-                    await _move_storage_label(client, plan.target)
-                mover = self._make_move(azure, client, plan.target, may_force=may_force)
-                await mover.perform(snapshots.Precaution(azure))
+            client = data_guard.make_client(self._stack, hosts)
+            if plan.must_stop_owner:
+                await _wait_until_down(client, plan.owner)
+            if has_label:
+                await _move_storage_label(client, plan.target)
+            mover = self._make_move(client, plan.target, may_force=may_force)
+            await mover.perform(snapshots.Precaution(self._azure))
 
         stack.connect(move)
         if has_label:
@@ -238,18 +237,11 @@ class Failover:
             stack.replace_state(stack.whole_export, finished)
 
     async def _stop(self, host: str, _hosts: Hosts) -> None:
-        azure = self._stack.cloud.make_manager()
-        data_disk = managed_disk.ManagedDisk(azure, self._attachment["diskId"])
+        data_disk = managed_disk.ManagedDisk(self._azure, self._attachment["diskId"])
         await data_disk.fence(self._machines[host])
-
-    @contextlib.asynccontextmanager
-    async def _open(self, hosts: Hosts) -> AsyncIterator[_Connection]:
-        azure = self._stack.cloud.make_manager()
-        yield azure, data_guard.make_client(self._stack, hosts)
 
     def _make_move(
         self,
-        azure: resource_manager.ResourceManager,
         client: SwarmClient,
         host: str,
         *,
@@ -258,7 +250,7 @@ class Failover:
         before = self._attachment
         inputs = before | {"host": host, "zone": self._zones.get(host, "")}
         return disk_move.DiskMove(
-            azure, client, self._context, inputs, before, may_force=may_force
+            self._azure, client, self._context, inputs, before, may_force=may_force
         )
 
 

@@ -96,11 +96,6 @@ def refresh(stack: Stack, urns: Sequence[str]) -> int:
 
 async def _is_used(group: str) -> bool:
     """True if a resource group exists and is not empty."""
-    try:
-        azure = resource_manager.ResourceManager()
-        resources = await azure.send("GET", f"{group}/resources")
-    except resource_manager.RequestRefused as error:
-        if error.is_gone:
-            return False
-        raise
-    return bool(resources["value"])
+    request = resource_manager.ResourceManager().send("GET", f"{group}/resources")
+    resources = await resource_manager.ignore_gone(request)
+    return bool(resources and resources["value"])

@@ -27,12 +27,14 @@ from azure_swarm.providers.swarm.transport.absence import (
     make_recovery_command,
 )
 from azure_swarm.providers.swarm.transport.hosts import (
-    GONE,
     EngineError,
     Hosts,
     HostUnreachable,
 )
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    ignore_missing,
+)
 from azure_swarm.providers.swarm.volumes import copies, disk_services
 
 _RENEWAL_SECONDS = 120.0
@@ -262,12 +264,8 @@ async def _has_reported(client: SwarmClient, host: str, services: Set[str]) -> b
         container_id = Task(task).container_id
         if status["State"] != "running" or not container_id:
             continue
-        try:
-            container = await engine.request("GET", f"/containers/{container_id}/json")
-        except EngineError as error:
-            if error.status != GONE:
-                raise
-            return False
-        if not container["State"]["Running"]:
+        request = engine.request("GET", f"/containers/{container_id}/json")
+        container = await ignore_missing(request)
+        if container is None or not container["State"]["Running"]:
             return False
     return True

@@ -26,6 +26,11 @@ from azure_swarm.providers.swarm.types import objects
 # Maps inputs to the corresponding fields of the Engine API spec.
 _SPEC_KEYS = {"templating": "Templating", "driver": "Driver"}
 _MOST_HOSTS = 3
+_OBJECT_NAME = kit.Property(
+    "string",
+    "The object's name in the swarm. It includes a hash of the content, unless an "
+    "existing object was adopted under the base name.",
+)
 
 
 class _Content(kit.ResourceType, abc.ABC):
@@ -265,11 +270,7 @@ class Config(_Content):
     identifier = "configId"
     outputs = {
         "configId": kit.Property("string", "The config's id."),
-        "objectName": kit.Property(
-            "string",
-            "The object's name in the swarm. It includes a hash of the content, unless an "
-            "existing object was adopted under the base name.",
-        ),
+        "objectName": _OBJECT_NAME,
     }
 
     async def _has_data(
@@ -311,11 +312,7 @@ class Secret(_Content):
     }
     outputs = {
         "secretId": kit.Property("string", "The secret's id."),
-        "objectName": kit.Property(
-            "string",
-            "The object's name in the swarm. It includes a hash of the content, unless an "
-            "existing object was adopted under the base name.",
-        ),
+        "objectName": _OBJECT_NAME,
     }
 
     async def _has_data(
