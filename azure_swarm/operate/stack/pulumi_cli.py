@@ -278,19 +278,8 @@ class Cli:
         if done.returncode == 0:
             return done.stdout
 
-        errors = done.stderr
-        if not errors:
-            # A preview prints its errors on stdout, as part of its JSON.
-            try:
-                entries = json.loads(done.stdout)["diagnostics"]
-            except (ValueError, KeyError, TypeError):
-                entries = []
-            errors = " ".join(
-                entry["message"] for entry in entries if entry["severity"] == "error"
-            )
-
         command = " ".join(arguments[:2])
-        message = " ".join(errors.split()).removeprefix("error: ")
+        message = " ".join(done.stderr.split()).removeprefix("error: ")
         message = message or f"exit code {done.returncode}"
         if passphrase.INCORRECT in message:
             variable = passphrase.make_variable(self.stack)

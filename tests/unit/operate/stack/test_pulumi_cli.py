@@ -158,23 +158,6 @@ def test_a_failure_quotes_pulumis_message(pulumi):
     )
 
 
-def test_a_failed_preview_quotes_the_errors_in_its_json(pulumi):
-    diagnostics = (
-        '{"severity": "warning", "message": "warning: careful"}, {"severity": "error", '
-        '"message": "error: No room."}'
-    )
-    write(
-        pulumi,
-        f"""printf '%s' '{{"steps": [], "diagnostics": [{diagnostics}]}}'; exit 1""",
-    )
-
-    with pytest.raises(
-        operate.ToolError,
-        match=r"'pulumi preview --json' of stack dev failed: No room\.$",
-    ):
-        pulumi_cli.Cli("dev").read("preview", "--json")
-
-
 def test_json_is_sent_through_a_pipe(pulumi, tmp_path):
     write(pulumi, f'read -r line; printf %s "$line" >{tmp_path}/written')
 
