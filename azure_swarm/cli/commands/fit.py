@@ -16,6 +16,7 @@ def run(stack: Stack, as_json: bool = False) -> int:
 
     This changes nothing. Return 1 if no worker configuration is sufficient.
     """
+    stack.load()
     observation = inspection.observe_hosts(stack)
     swarm = observation.swarm
     trouble = verdicts.describe_trouble(observation)
