@@ -7,7 +7,7 @@ import os
 import sys
 import time
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 from azure_swarm.operate import terminal
 
@@ -52,22 +52,6 @@ class Activity:
         return Row(self.label, f"{self.name}: {status} ({seconds:.0f} s)")
 
 
-class Screen(Protocol):
-    """The destination of the rows."""
-
-    def add(self, row: Row) -> None:
-        """Print a permanent row."""
-
-    def announce(self, row: Row) -> None:
-        """Report the start of a step, unless the screen shows running steps anyway."""
-
-    def refresh(self, activities: Sequence[Activity]) -> None:
-        """Show the progress of the running steps."""
-
-    def close(self) -> None:
-        """Remove any temporary output."""
-
-
 class PlainScreen:
     """A pipe or a CI log. A slow step reports its progress twice a minute."""
 
@@ -75,13 +59,16 @@ class PlainScreen:
         self._stream = sys.stdout
 
     def add(self, row: Row) -> None:
+        """Print a permanent row."""
         with _survive_closed_output():
             print(row, file=self._stream, flush=True)
 
     def announce(self, row: Row) -> None:
+        """Report the start of a step."""
         self.add(row)
 
     def refresh(self, activities: Sequence[Activity]) -> None:
+        """Show the progress of the running steps."""
         now = time.monotonic()
         for activity in activities:
             if now - activity.reported >= _REMINDER_SECONDS:
@@ -120,7 +107,7 @@ class LiveScreen:
             self._console.print(text, soft_wrap=True)
 
     def announce(self, row: Row) -> None:
-        pass
+        """Print nothing, because this screen shows the running steps anyway."""
 
     def refresh(self, activities: Sequence[Activity]) -> None:
         lines = []
@@ -139,9 +126,13 @@ class LiveScreen:
                 self._live.update(text, refresh=True)
 
     def close(self) -> None:
+        """Remove the temporary output."""
         with _survive_closed_output():
             self._live.stop()
             self._console.print()
+
+
+Screen = PlainScreen | LiveScreen
 
 
 def open_screen() -> Screen:
