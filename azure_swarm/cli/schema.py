@@ -148,8 +148,6 @@ class Command:
     """Install Pulumi first, if it is missing."""
     needs_docker: bool = False
     """Whether to set up Docker first, including the sandbox's images when using the sandbox."""
-    connects_without_secrets: bool = False
-    """Whether a personal SSH key lets the command reach the hosts without reading secrets."""
     takes_secret: bool = False
     """Whether errors hide unrecognized arguments, since a user may have typed a secret there."""
     summary: str = ""
@@ -158,6 +156,8 @@ class Command:
     """Further paragraphs for the command's own help. Their indentation is removed."""
     examples: Sequence[str] = ()
     """Command lines without the program's name, such as `logs web --follow`."""
+    connects_without_secrets: bool = False
+    """Whether a personal SSH key lets the command reach the hosts without reading secrets."""
 
     @property
     def description(self) -> str:

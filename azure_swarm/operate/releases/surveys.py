@@ -73,10 +73,11 @@ def take(stack: Stack) -> Survey:
     async def ask(client: SwarmClient) -> Survey:
         listed = await client.list_tasks()
         services = await client.index_services()
-        tasks = {
-            name: [task for task in listed if task["ServiceID"] == service["ID"]]
-            for name, service in services.items()
-        }
+        tasks = {}
+        for name, service in services.items():
+            tasks[name] = [
+                task for task in listed if task["ServiceID"] == service["ID"]
+            ]
         return Survey(await swarm_list.read(client), services, tasks)
 
     return stack.ask_swarm(ask)
