@@ -127,6 +127,13 @@ def runs_once(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
     return bool(latest) and all(_is_complete(service, task) for task in latest)
 
 
+def is_resting(tasks: Sequence[ApiObject]) -> bool:
+    """True if a periodic service has exited with 0, and waits for its restart delay."""
+    ended = find_latest(list_in(tasks, *_ENDED)).values()
+    is_waiting = any(task["DesiredState"] == "ready" for task in tasks)
+    return is_waiting and {Task(task).state for task in ended} == {"complete"}
+
+
 def find_latest(tasks: Iterable[ApiObject]) -> dict[Any, ApiObject]:
     """Return the newest task of each slot."""
     in_order = sorted(tasks, key=lambda task: str(task.get("CreatedAt", "")))

@@ -260,3 +260,24 @@ def test_all_views_agree_and_their_advice_ends_in_healthy(
 
     follow(story, status.stdout)
     assert ada.must("status").stdout.startswith("Healthy.")
+
+
+def test_a_site_that_is_down_comes_before_another_problem(fast_lab):
+    story = Story(fast_lab, 1)
+    story.crash_loop()
+    story.stopped_by_hand()
+
+    status = story.ada.run("status").stdout
+    recovery = story.ada.run("recover --yes")
+
+    assert status.startswith(
+        "Down: service notes_web runs 0 of 1 task (and 1 more problem)."
+    )
+    assert (recovery.code, recovery.last) == (1, status.splitlines()[0])
+
+
+def test_a_failed_first_release_is_not_serving(fast_lab):
+    team = one_source.Team(fast_lab)
+    team.fail_migration("v1")
+
+    assert "Not healthy: the first release has failed." in team.ada.run("up --yes").text

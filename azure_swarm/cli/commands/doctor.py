@@ -72,8 +72,8 @@ def run(stack: Stack, as_json: bool = False) -> int:
         print(json.dumps(verdict.make_report() | machine | report, indent=2))
     else:
         # A listed finding has its own advice.
-        is_listed = verdict.cause in findings
-        terminal.say(verdict.make_line() if is_listed else verdict.make_text())
+        unlisted = [one for one in verdict.advice if one not in findings]
+        terminal.say(dataclasses.replace(verdict, advice=unlisted).make_text())
         terminal.say(f"\n{doctor.make_text(observation, findings)}")
         if faults:
             terminal.show(f"\n{local_machine.make_text(faults)}")

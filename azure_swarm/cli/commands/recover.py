@@ -50,7 +50,12 @@ def run(stack: Stack, host: str = "", to: str = "", force_detach: bool = False) 
         await managers.start_services(hosts, nodes, _RETURN_SECONDS)
         await managers.await_services(hosts, swarm.services, _RETURN_SECONDS)
 
-    stack.connect(check)
+    try:
+        stack.connect(check)
+    except operate.ToolError as error:
+        terminal.report(error, as_json=False)
+        deployed.show_verdict(stack)
+        return 1
     if not survey.down and not revived and not has_moved:
         print("No host was down, so nothing was restarted or moved.")
     code = deployed.wait_and_show(stack, _RETURN_SECONDS)

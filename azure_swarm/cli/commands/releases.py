@@ -59,7 +59,7 @@ def run(stack: Stack, as_json: bool) -> int:
         print(
             f"The last promotion was release {promoted.release} of stack {promoted.stack}{result}."
         )
-    if listed and planner:
+    if listed and planner and not observation.is_updating:
         goal = "return to the last good release after a failed update"
         if due := list(filter(planner.can_roll_back, deviating)):
             print(planner.suggest_rollback(goal, due))

@@ -60,7 +60,7 @@ def group(findings: Iterable[Finding]) -> list[Finding]:
                 break
         else:
             roots.append(finding)
-    return sorted(roots, key=lambda root: get_impact(root) < Impact.DEGRADED)
+    return sorted(roots, key=lambda root: -max(get_impact(root), Impact.UPDATE))
 
 
 def get_impact(root: Finding) -> Impact:

@@ -73,6 +73,7 @@ def _show_cluster(stack: Stack, seconds: float) -> int:
 
     survey = None
     if outputs.sites:
+        seconds = max(seconds, _SITES_SECONDS)
         survey = operate.run(_wait_for_sites(stack, outputs.sites, seconds))
 
     seen = inspection.observe_hosts(stack)
@@ -124,10 +125,7 @@ async def _wait_for_sites(
     plan: site_probes.Plan,
     seconds: float,
 ) -> site_probes.Survey:
-    """Probe the sites until they are ready or the timeout expires, and return the last results.
-
-    `seconds` is the time for the applications. Proxies and certificates may take longer.
-    """
+    """Probe the sites until they are ready or the timeout expires, and return the last results."""
     started = time.monotonic()
     next_progress = 0.0
     good_surveys = 0
@@ -136,8 +134,6 @@ async def _wait_for_sites(
         missing = site_checks.list_missing(survey)
         good_surveys = 0 if missing else good_surveys + 1
         waited = time.monotonic() - started
-        if not site_checks.is_set_up(survey):
-            seconds = max(seconds, _SITES_SECONDS)
         if good_surveys == _GOOD_SURVEYS or waited >= seconds:
             return survey
 

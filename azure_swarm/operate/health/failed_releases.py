@@ -1,5 +1,7 @@
 """The checks for updates that have failed or not finished. They do no I/O."""
 
+import dataclasses
+
 from azure_swarm.engine_api import (
     Service,
     automation,
@@ -115,9 +117,13 @@ def check_releases(observation: Observation) -> list[Finding]:
 
 
 def check_record(observation: Observation) -> list[Finding]:
-    """Report a release record that this version of azure-swarm cannot read."""
-    why = observation.releases.error
-    return [Finding("The release record cannot be read.", why, "")] if why else []
+    """Report a release record that cannot be read, or has no release to serve."""
+    live = observation.releases
+    if live.error:
+        return [Finding("The release record cannot be read.", live.error, "")]
+    what = "The first release has failed."
+    failures = [] if live.by_application else check_last_update(observation)
+    return [dataclasses.replace(one, what=what, explains=one.about) for one in failures]
 
 
 def check_running_update(observation: Observation) -> list[Finding]:
@@ -125,7 +131,8 @@ def check_running_update(observation: Observation) -> list[Finding]:
     if not observation.is_updating:
         return []
     why = (
-        "If somebody is deploying, wait. Otherwise, this command continues the update. "
+        "If somebody is deploying, wait. Otherwise, repeat the update from its checkout, "
+        "and add its options to this command. "
         f"If the stack is locked, first run '{observation.commands.pulumi('cancel')}'."
     )
     names = observation.swarm.specs if observation.swarm else ()
@@ -143,7 +150,7 @@ def check_last_update(observation: Observation) -> list[Finding]:
     live = observation.releases
     if live.failed:
         what = f"The last update failed to deploy {messages.join_names(live.failed)}."
-        why = "Fix or revert the change, and deploy again."
+        why = "Fix or revert the change, and repeat the update with the same options."
     elif live.unreleased:
         names = messages.join_names(live.unreleased)
         what = f"An unfinished release has changed {names}."

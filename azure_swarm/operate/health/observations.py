@@ -249,10 +249,11 @@ def _list_loop(spec: Plain, tasks: Sequence[Plain], now: float) -> list[Plain]:
             if _get_lifetime(task) > _LONG_LIFE_SECONDS:
                 break
             ended.append(task)
-        elif state == "shutdown" or (state == "complete" and Service(spec).may_end):
+        elif state in ("shutdown", "complete"):
+            is_planned = state == "shutdown" or Service(spec).may_end
             # Failures before a successful run, or before a planned stop, no longer count.
-            break
-        elif state == "complete" and _get_age(task, now) < _LOOP_SECONDS:
+            if is_planned or _get_age(task, now) >= _LOOP_SECONDS:
+                break
             ended.append(task)
 
     wanted = [task for task in tasks if task["DesiredState"] in ("running", "ready")]
@@ -265,7 +266,9 @@ def _list_loop(spec: Plain, tasks: Sequence[Plain], now: float) -> list[Plain]:
         return []
 
     lifetime = statistics.median_low(map(_get_lifetime, ended))
-    if is_running and _get_age(current, now) > min(2 * lifetime, _STABLE_SECONDS):
+    # A running task has passed the health check that ended its predecessor.
+    most = _START_SECONDS if "unhealthy" in Task(ended[0]).error else _STABLE_SECONDS
+    if is_running and _get_age(current, now) > min(2 * lifetime, most):
         return []
     is_retried = wanted and ended[0]["Status"]["State"] != "complete"
     is_early = is_retried and lifetime < _START_SECONDS

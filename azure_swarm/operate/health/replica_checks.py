@@ -67,12 +67,7 @@ def _find_problem(observation: Observation, swarm: Swarm, service: Plain) -> str
     spec = Service(service)
     verdict = swarm.judge(service).verdict
     tasks = swarm.list_tasks(spec.name)
-    ended = rollout_status.list_in(tasks, "complete", *rollout_status.FAILED_STATES)
-    # A periodic service exits with 0, and its next task waits for the restart delay.
-    is_resting = rollout_status.list_in(ended[:1], "complete") and any(
-        task["DesiredState"] == "ready" for task in tasks
-    )
-    if is_resting or rollout_status.runs_once(service, tasks):
+    if rollout_status.is_resting(tasks) or rollout_status.runs_once(service, tasks):
         return "has failed" if verdict is rollout_status.Verdict.FAILED else ""
 
     wanted = 0 if spec.is_daemon else spec.replicas

@@ -42,12 +42,6 @@ def list_missing(survey: Survey) -> list[str]:
     return list(dict.fromkeys(missing))
 
 
-def is_set_up(survey: Survey) -> bool:
-    """True if the proxies respond, and have their routes and certificates."""
-    is_waiting = any(_awaits_certificate(survey, site) for site in survey.plan.sites)
-    return not survey.error and _has_routes(survey) and not is_waiting
-
-
 def _awaits_certificate(survey: Survey, site: Site) -> bool:
     is_due = site.needs_certificate and _leads_here(survey, site.name)
     return is_due and not _is_certified(survey, site.name)

@@ -24,8 +24,8 @@ class Verdict:
 
     problems: Sequence[Finding]
     """The findings that have an impact, the main problem first, each with its symptoms."""
-    cause: Finding | None
-    """The finding that says how to fix the main problem."""
+    advice: Sequence[Finding]
+    """The findings that say how to fix the main problem, and an unsuccessful update."""
     live: LiveReleases
     url: str
 
@@ -52,7 +52,7 @@ class Verdict:
     def make_text(self) -> str:
         """Return the verdict's line, followed by the next step if there is a problem."""
         lines = [self.make_line()]
-        if cause := self.cause:
+        for cause in self.advice:
             is_main = cause.what == self.problems[0].what
             lines.append(cause.why if is_main else f"{cause.what} {cause.why}")
             if cause.command:
@@ -103,11 +103,10 @@ def make(observation: Observation) -> Verdict:
         )
 
     problems = causes.group(one for one in findings if one.impact > Impact.NONE)
-    cause = None
-    if problems:
-        roots = causes.group(findings)
-        cause = next(one for one in roots if problems[0] in (one, *one.symptoms))
-    return Verdict(problems, cause, observation.releases, _choose_url(observation))
+    urgent = {*problems[:1], *(one for one in problems if one.impact is Impact.UPDATE)}
+    roots = causes.group(findings)
+    advice = [root for root in roots if urgent & {root, *root.symptoms}]
+    return Verdict(problems, advice, observation.releases, _choose_url(observation))
 
 
 def describe_trouble(observation: Observation) -> str:

@@ -270,7 +270,8 @@ async def is_back(client: SwarmClient, service: ApiObject) -> bool:
     unpinned = constraints.pin_copy(live["Spec"], "")
     if not any(rollout_status.suits(unpinned, node) for node in nodes):
         return True
-    return any(Task(task).keeps_running for task in tasks)
+    is_running = any(Task(task).keeps_running for task in tasks)
+    return is_running or rollout_status.is_resting(tasks)
 
 
 def name(services: Iterable[ApiObject]) -> str:
