@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from azure_swarm.operate import messages
 from azure_swarm.operate.health import doctor, inspection, volume_checks
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
@@ -56,7 +57,9 @@ def test_unchecked_backups_fail_doctor_only_with_new_defaults(
         "observe",
         lambda stack: samples.make_observation(desired=stack.swarm),
     )
-    monkeypatch.setattr(doctor, "CHECKS", [volume_checks.check_backup])
+    monkeypatch.setattr(
+        doctor, "CHECKS", {volume_checks.check_backup: messages.Impact.NONE}
+    )
     assert ada.must("doctor --json").json["skipped"] == []
     monkeypatch.setattr(snapshots, "list_snapshots", refuse)
 

@@ -44,6 +44,13 @@ class Team:
         (command,) = set(re.findall(rf"'azure-swarm ({start}[^']*)'", result.text))
         return self.bob.must(f"{command} --yes", cloud=None)
 
+    def follow_verdict(self, result):
+        """Run the commands that end an output, and return the last command's result."""
+        (line,) = re.findall(r"^> (.*)", result.text, re.MULTILINE)
+        for command in line.replace("azure-swarm ", "").split(" && "):
+            result = self.bob.must(f"{command} --yes", cloud=None)
+        return result
+
     def require_database_on(self, host):
         volumes = self.hosts.machines.volumes
         assert self.hosts.find_disk_host() == host
@@ -129,7 +136,7 @@ def test_no_host_is_restarted_while_the_jump_host_stays_unreachable(team):
     result = team.bob.run("recover --yes")
 
     assert (result.code, team.hosts.operations) == (1, [])
-    assert "--admit" in result.last
+    assert "or use --admit" in result.text
 
 
 @pytest.mark.long
@@ -139,7 +146,7 @@ def test_a_host_that_the_managers_hear_from_is_restarted_only_by_name(team):
     result = team.bob.run("recover --yes")
     assert (result.code, team.hosts.operations) == (1, [])
 
-    team.follow(result, "recover")
+    team.follow_verdict(result)
     team.require_database_on("manager-0")
 
 
@@ -172,8 +179,7 @@ def test_the_disk_leaves_a_deleted_host_which_up_then_recreates(team):
     result = team.bob.must("recover --yes")
     team.require_database_on("manager-1")
 
-    team.follow(result, "refresh")
-    team.follow(result, "up")
+    team.follow_verdict(result)
     assert team.hosts.find_record("manager-0")
     team.require_database_on("manager-1")
 
@@ -185,8 +191,7 @@ def test_a_host_deleted_together_with_the_jump_host_is_recreated(team):
 
     result = team.bob.run("recover --yes")
     assert result.code == 1
-    team.follow(result, "refresh")
-    update = team.follow(result, "up")
+    update = team.follow_verdict(result)
 
     # A real swarm may still be unreachable when `up` looks for drift.
     assert re.search(r"Create +swarm:index:SwarmNode manager-0-", update.text)
@@ -205,8 +210,7 @@ def test_the_only_manager_is_recreated_as_advised(fast_lab, monkeypatch, others)
 
     result = team.bob.run("recover --yes")
     assert result.code == 1
-    team.follow(result, "refresh")
-    team.follow(result, "up")
+    team.follow_verdict(result)
 
     volumes = team.hosts.machines.volumes
     assert volumes.read("notes_db")[: len(team.rows)] == team.rows

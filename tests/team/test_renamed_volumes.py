@@ -95,7 +95,7 @@ def test_a_failed_release_is_reverted_except_for_its_copied_mount(story, monkeyp
 def test_down_and_doctor_name_a_volume_that_the_backup_does_not_have(
     story, monkeypatch
 ):
-    monkeypatch.setattr(doctor, "CHECKS", [])
+    monkeypatch.setattr(doctor, "CHECKS", {})
     monkeypatch.setattr(
         inspection,
         "observe",

@@ -151,6 +151,7 @@ def test_a_failed_storage_host_is_the_only_finding(cluster, failure, what, timeo
     assert _list_symptoms(finding) == [
         f"The other managers cannot reach {host}.",
         "1 task of service notes_db cannot be scheduled.",
+        "Service notes_db runs 0 of 1 task.",
     ]
     assert len(cluster.timeouts) == timeouts
 
@@ -231,7 +232,7 @@ def test_a_sleeping_environment_is_woken(cluster):
 
 
 @pytest.mark.long
-def test_a_failed_job_explains_its_drift_until_it_is_fixed(cluster):
+def test_a_failed_job_is_the_only_finding_until_it_is_fixed(cluster):
     cluster.deploy(migrate=notes.JOB)
     cluster.ada.code("broken")
     cluster.ada.run("up --yes")
@@ -244,12 +245,15 @@ def test_a_failed_job_explains_its_drift_until_it_is_fixed(cluster):
         == "The one-off job notes_migrate failed in the last deployment."
     )
     assert finding["lines"] == ["The table exists."]
-    assert finding["command"].endswith("compose.yaml && azure-swarm up --cloud azure")
-    assert _list_symptoms(finding)[-1].startswith("Drift of service notes_migrate")
+    assert finding["command"] == "azure-swarm up --cloud azure"
+    assert "(services.migrate in compose.yaml)" in finding["why"]
+    assert _list_symptoms(finding) == [
+        "The last update failed to deploy notes_migrate, notes_web."
+    ]
     assert cluster.examine() == []
 
 
-def test_a_failed_release_explains_its_drift_until_the_rollback(cluster):
+def test_a_failed_release_is_the_only_finding_until_the_rollback(cluster):
     cluster.deploy()
     deploy = {"update_config": {"monitor": "1s", "failure_action": "pause"}}
     web = WEB | {"environment": {"MODE": "new"}, "deploy": deploy}
@@ -261,7 +265,11 @@ def test_a_failed_release_explains_its_drift_until_the_rollback(cluster):
     cluster.ada.must("rollback --yes")
 
     assert finding["command"] == "azure-swarm rollback --cloud azure"
-    assert "Drift of service notes_web in 2 properties." in _list_symptoms(finding)
+    assert _list_symptoms(finding) == [
+        "The update of service notes_web is paused.",
+        "Service notes_web runs 0 of 1 task.",
+        "The last update failed to deploy notes_web.",
+    ]
     assert cluster.examine() == []
 
 

@@ -50,11 +50,11 @@ def test_the_line_follows_a_release_a_rollback_and_a_failed_fix(ada):
 
     ada.code("typo")
     assert ada.run("up --yes").code
-    verdict, advice, *_ = ada.must("status").stdout.splitlines()
-    assert verdict.startswith("Not healthy: the last update failed to deploy")
+    verdict, _why, advice, *_ = ada.must("status").stdout.splitlines()
+    assert verdict.startswith("Serving, but the last update failed to deploy")
 
     ada.code("fixed")
-    ada.must(advice.split("'")[1].removeprefix("azure-swarm") + " --yes", cloud=None)
+    ada.must(advice.removeprefix("> azure-swarm") + " --yes", cloud=None)
     assert read_line(ada).startswith("Healthy.")
 
 
@@ -65,7 +65,7 @@ def test_a_partly_failed_release_is_not_healthy_until_it_is_rolled_back(ada):
     assert ada.run("up --yes").code
 
     line = read_line(ada)
-    assert line.startswith("Not healthy: the last update failed to deploy")
+    assert line.startswith("Serving, but the last update failed to deploy")
     assert line.endswith(f"{release}, except for notes_api.")
 
     ada.must("rollback --yes --service migrate")
@@ -103,12 +103,16 @@ def test_a_service_that_was_stopped_or_removed_by_hand_is_not_healthy(ada):
 
 def test_a_lost_host_is_the_main_reason(ada, monkeypatch):
     outage = outages.Outages(ada.lab, monkeypatch)
+    worker = outage.find_record("worker-0").name
+    manager = outage.find_record("manager-0").name
 
     outage.hang("worker-0")
-    assert read_line(ada).startswith("Not healthy: node worker-0")
+    assert read_line(ada).startswith(f"Not healthy: host {worker} is unreachable.")
 
     outage.hang("manager-0")
-    assert read_line(ada) == "Not healthy: no manager responds. Release unknown."
+    assert read_line(ada) == (
+        f"Not healthy: hosts {manager}, {worker} are unreachable. Release unknown."
+    )
 
 
 def test_a_record_of_another_format_does_not_hide_the_tables(ada, monkeypatch):

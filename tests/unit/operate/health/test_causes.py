@@ -149,8 +149,8 @@ def test_unrelated_problems_keep_their_own_advice():
 
     assert list(_summarize(_observe_outage(others))) == [
         "Host worker-0 is unreachable.",
-        "1 task of service shop_gpu cannot be scheduled.",
         "Task wiki_web.1 keeps restarting: it has failed 3 times.",
+        "1 task of service shop_gpu cannot be scheduled.",
     ]
 
 

@@ -126,7 +126,7 @@ def test_one_of_several_managers_continues_after_all_certificates_have_expired()
     assert finding.why == (
         "The certificates of manager-0, manager-1, manager-2 expired while they were "
         "stopped, so they cannot rejoin the swarm automatically. To recover, let "
-        "manager-0 continue alone, then up."
+        "manager-0 continue alone, then run 'make up KEEP_IMAGES=1'."
     )
     assert finding.command == (
         "make ssh HOST=manager-0 CMD='sudo systemctl stop docker.socket docker && sudo mv "
@@ -163,5 +163,5 @@ def test_an_up_lets_a_worker_with_an_expired_certificate_join_again():
         "The swarm certificate of worker-0 has expired.",
         "The host was stopped for too long to rejoin automatically. "
         "'up' joins it to the swarm again.",
-        "make up",
+        "make up KEEP_IMAGES=1",
     )
