@@ -244,6 +244,26 @@ class History:
             return needed
         return needed & declared if code in _list_web(command.before) else declared
 
+    def make_release(self, command):
+        """Return what a successful deployment releases, without its unfinished applications."""
+        release = _make_release(command)
+        if not (unfinished := self._list_unfinished(command)):
+            return release
+        finished = {
+            service: version
+            for service, version in release.running.items()
+            if not service.startswith(unfinished)
+        }
+        return dataclasses.replace(self.good, running=self.good.running | finished)
+
+    def _list_unfinished(self, command):
+        """List the applications in which a deployment has kept images of a failed update."""
+        names = {"notes"} if len(command.after.list_codes("notes")) > 1 else set()
+        for service, version in command.after.specs.items():
+            if self.keeps_images(command) and version.digest not in self.good.digests:
+                names.add(service.partition("_")[0])
+        return tuple(names)
+
     def add(self, command):
         self._add_access(command)
         if command.deploys:
@@ -307,12 +327,7 @@ class History:
                 del self.rollbacks[source]
 
     def _add_release(self, command):
-        release = _make_release(command)
-        is_mixed = len(command.after.list_codes("notes")) > 1
-        if is_mixed:
-            # Only the blog can have been released.
-            blog = {"blog_blog": release.running["blog_blog"]}
-            release = dataclasses.replace(self.good, running=self.good.running | blog)
+        release = self.make_release(command)
         number = command.listed[0]["number"]
         if number not in self.releases:
             self.releases[number] = release
@@ -320,7 +335,7 @@ class History:
             self._before_newest = list(self.undo_targets)
         else:
             self.undo_targets = self.undo_targets + self._before_newest
-        if is_mixed:
+        if self._list_unfinished(command):
             self.undo_targets.append(release)
         self.good = release
 

@@ -9,7 +9,7 @@ import re
 from tests.team.simulation import application
 from tests.team.simulation import history as histories
 
-_HEALTHY = re.compile(r"^Healthy\. Release \d+, commit \w+\.$", re.MULTILINE)
+_HEALTHY = re.compile(r"^Healthy\. Release \d+, commit \w+\.", re.MULTILINE)
 
 
 def list_violations(command, history):
@@ -32,6 +32,16 @@ def list_violations(command, history):
 def _one_version(command, history):
     """After a success, the services of one source run one version."""
     codes = command.after.list_codes("notes")
+    if command.rolls_back:
+        # A service that the release did not have follows with the next update.
+        commits = [target.commit for target in history.list_targets(command)]
+        codes = {
+            task.version.code
+            for task in command.after.tasks
+            if task.source == "notes"
+            if f"{task.service} was added later" not in command.text
+            or all(task.service in application.list_services(one) for one in commits)
+        }
     is_exempt = command.deploys and history.keeps_images(command)
     if command.code == 0 and len(codes) > 1 and not is_exempt:
         yield f"notes runs {sorted(codes)}"
@@ -96,11 +106,14 @@ def _web_waits(command, _history):
 
 def _new_code_is_migrated(command, history):
     """The web server starts new code only after that code's migration has succeeded."""
-    good = history.good.get_version("notes").code if history.good else ""
+    good = {history.good.get_version("notes").code} if history.good else set()
+    if rollback := history.rollbacks.get("notes"):
+        # A renamed server gets the restored code only with the next update.
+        good.add(rollback.restored["code"])
     for task, moment in command.recording.starts if command.commit["migrate"] else ():
         job = _find_run(command, moment)
         outcome = job and (job.version.code, job.state)
-        is_new = _is_new_web(command, task) and task.version.code != good
+        is_new = _is_new_web(command, task) and task.version.code not in good
         if is_new and outcome != (task.version.code, "complete"):
             yield f"{task} started after {job}"
 
@@ -188,9 +201,9 @@ def _access_is_declared(command, history):
 
 def _change_is_release(command, history):
     """A successful change of a service is a new release."""
-    is_changed = not history.good or history.good.running != command.after.running
-    is_complete = len(command.after.list_codes("notes")) == 1
-    if is_changed and is_complete and command.listed[0]["number"] in history.releases:
+    released = history.make_release(command).running
+    is_changed = not history.good or history.good.running != released
+    if is_changed and command.listed[0]["number"] in history.releases:
         yield command.listed[0]
 
 

@@ -9,7 +9,9 @@ from tests.team.model import kills
 from tests.team.simulation import application, history, invariants, repository, swarms
 
 _IMPORT = re.compile(r"azure-swarm (env import[^'`\n]*?) --cloud azure")
-_ADVICE = re.compile(r"[Rr]un 'azure-swarm ((?:up|promote|rollback)\b[^']*)'")
+_ADVICE = re.compile(
+    r"(?:[Rr]un\s+'|\n> )azure-swarm ((?:up|promote|rollback)\b[^'\n]*)"
+)
 _ADVICE_WORKS = "The advice after a failure leads to one complete release."
 _SIGNALS = 128
 _SECONDS_TO_NOTICE = 30
@@ -319,7 +321,9 @@ class Team:
 
 
 def _list_advice(text):
-    return list(dict.fromkeys(_ADVICE.findall(" ".join(text.split()))))
+    """List the advised commands. A rollback comes first, because it would undo the fix."""
+    lines = dict.fromkeys(_ADVICE.findall(text))
+    return sorted(lines, key=lambda line: not line.startswith("rollback"))
 
 
 def _is_due(kill, command):
