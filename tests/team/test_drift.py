@@ -71,7 +71,7 @@ def finish_update(lab, stack):
     """Let virtual time pass until the swarm has rolled out a manual update."""
 
     async def wait():
-        (host,) = lab.machines[stack].all
+        (host,) = (name for name in lab.machines[stack].all if "jump" not in name)
         engine = await lab.machines[stack].engine(host)
         async with asyncio.timeout(600):
             while True:
