@@ -4,6 +4,8 @@ from unittest import mock
 
 import pytest
 
+from azure_swarm.engine_api import rollout_status, routing
+from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.releases import versions
 from tests.doubles import memory_tasks
 from tests.team import outages, proxy
@@ -57,11 +59,34 @@ def watch_starts(lab):
 
     def watch(task, fault):
         if task["Name"].startswith("notes_web."):
-            seen.append(list_private(lab))
+            services = lab.machines["dev"].swarm.objects.stored["services"].values()
+            (source,) = [
+                one for one in services if one["Spec"]["Name"] == routing.SERVICE
+            ]
+            # The proxies fetch new routes during this service's monitoring period.
+            is_fetched = rollout_status.get_update_state(source) != "updating"
+            seen.append(list_private(lab) if is_fetched else None)
         return start_task(task, fault)
 
     lab.enter_context(mock.patch.object(memory_tasks, "_start", watch))
     return seen
+
+
+def miss_start_of_updates(lab):
+    """Let one poll of each service see its new tasks, but not yet its update's state."""
+    poll = convergence.poll_service
+    missed = set()
+
+    async def poll_slowly(client, service_id):
+        service, tasks, nodes = await poll(client, service_id)
+        earlier = service | {"UpdateStatus": None}
+        verdict = rollout_status.judge(earlier, tasks, nodes).verdict
+        if verdict is rollout_status.Verdict.DONE and service_id not in missed:
+            missed.add(service_id)
+            service = earlier
+        return service, tasks, nodes
+
+    lab.enter_context(mock.patch.object(convergence, "poll_service", poll_slowly))
 
 
 @pytest.fixture(params=["fast_lab", pytest.param("lab", marks=pytest.mark.long)])
@@ -72,6 +97,7 @@ def any_lab(request):
 def test_a_failure_elsewhere_moves_the_port_and_removes_no_protection(any_lab):
     ada = start(any_lab, private="/a")
     seen = watch_starts(any_lab)
+    miss_start_of_updates(any_lab)
     commit(ada, "v2", wiki="broken", port=81, private="/b")
 
     failed = ada.pulumi(f"{_PLAIN_UP} --continue-on-error")

@@ -84,14 +84,19 @@ async def _write(client: SwarmClient, routes: str) -> None:
     elif not (is_updating and await are_interim(client)):
         return
     try:
-        await convergence.wait_until_complete(
-            client,
-            routing.SERVICE,
-            service["ID"],
-            rollout_status.make_baseline(tasks),
-            seconds=_SECONDS,
-            progress=lambda _text: None,
-        )
+        # A poll reads the service before its tasks, so it may miss that the update has begun.
+        is_updating = True
+        while is_updating:
+            await convergence.wait_until_complete(
+                client,
+                routing.SERVICE,
+                service["ID"],
+                rollout_status.make_baseline(tasks),
+                seconds=_SECONDS,
+                progress=lambda _text: None,
+            )
+            live = await _find_service(client)
+            is_updating = rollout_status.get_update_state(live) == "updating"
     except kit.ResourceError:
         # Otherwise, these routes would apply later, when their service may be restored.
         await _mount(client, service, _find_mount(service))
