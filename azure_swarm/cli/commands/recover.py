@@ -58,6 +58,7 @@ def run(stack: Stack, host: str = "", to: str = "", force_detach: bool = False) 
         return 1
     if not survey.down and not revived and not has_moved:
         print("No host was down, so nothing was restarted or moved.")
+    _advise_on_failed_starts(stack, survey)
     code = deployed.wait_and_show(stack, _RETURN_SECONDS)
     # A failover has replaced the work of the host that the disk has left.
     is_replaced = has_moved and all(
@@ -133,6 +134,13 @@ def _describe_restart(host: str, condition: outage.Condition) -> str:
     return f"{verb} {host}, which {condition}."
 
 
+def _advise_on_failed_starts(stack: Stack, survey: outage.Survey) -> None:
+    """Say when to try again for each host that is certainly still down."""
+    command = stack.hints.make("recover")
+    for host in () if survey.is_cut_off else survey.list_revivable(""):
+        terminal.say(f"When Azure can run {host} again, run '{command}'.")
+
+
 def _has_majority(stack: Stack, survey: outage.Survey) -> bool:
     """True if more than half of the managers respond."""
     missing = [name for name in stack.swarm.managers if name in survey.down]
@@ -144,6 +152,7 @@ def _require_majority(stack: Stack, survey: outage.Survey) -> None:
     if not _has_majority(stack, survey):
         backups.refuse_deleted_disk(stack)
         problem = "cannot be reached" if survey.is_cut_off else "has no quorum"
+        _advise_on_failed_starts(stack, survey)
         verdict = verdicts.make(inspection.observe_health(stack))
         raise operate.ToolError(f"The swarm {problem}.\n{verdict.make_text()}")
 
