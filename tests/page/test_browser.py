@@ -8,6 +8,7 @@ import pytest
 from azure_swarm.operate.health import endpoints, site_probes
 from azure_swarm.operate.page import server, view
 from azure_swarm.operate.releases import live_releases
+from azure_swarm.releases import origins, record
 from tests import browser
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_jobs, test_room
@@ -227,7 +228,10 @@ def test_a_moving_task_and_the_progress_of_an_up_appear_without_a_reload(tab, se
 
 def test_the_verdict_follows_the_stack_and_not_the_last_local_up(tab, served):
     ended = {**UP, "running": False}
-    failed = live_releases.LiveReleases(failed=["shop_web"], command="make up")
+    release = record.Release(1, origins.Origin(), {})
+    failed = live_releases.LiveReleases(
+        release, {"shop": release}, failed=["shop_web"], command="make up"
+    )
     served.view = make_view(ended, releases=failed)
     tab.open(served.server.url)
     tab.wait_for("Serving, but the last update failed to deploy shop_web")

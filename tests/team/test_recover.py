@@ -160,6 +160,18 @@ def test_a_lost_quorum_returns_with_the_stopped_managers(team):
     team.require_database_on("manager-0")
 
 
+def test_a_host_that_azure_cannot_restart_is_recovered_later_as_advised(team):
+    team.hosts.lose_zone("manager-2")
+
+    result = team.bob.run("recover --yes")
+    assert result.code == 1
+    assert "When Azure can run manager-2-" in result.text
+
+    team.hosts.restore_zone("manager-2")
+    recovered = team.follow(result, "recover")
+    assert recovered.stdout.splitlines()[-1].startswith("Healthy. ")
+
+
 @pytest.mark.long
 def test_the_disk_stays_without_a_quorum(team):
     team.hosts.lose_zone("manager-0")

@@ -160,7 +160,7 @@ def test_a_pinned_cache_leaves_its_lost_host_as_advised(fast_lab, monkeypatch, m
     ((lost, _),) = story.volumes.list_running("notes_cache")
     outages.Outages(fast_lab, monkeypatch).lose_zone(host_names.strip_generation(lost))
 
-    advice = story.ada.run("recover --yes").last
+    advice = story.ada.run("recover --yes").text
     labels = dict(re.findall(r"add '(\S+): (\S+)' to", advice))
     story.edit(cache=service(image="redis:7", deploy=ON_WORKER | {"labels": labels}))
     follow(story, advice, "up")

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from azure_swarm.operate.stack import takeover
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.releases import storage
 from tests.team import notes, outages
@@ -58,7 +59,9 @@ def test_the_line_follows_a_release_a_rollback_and_a_failed_fix(ada):
     assert read_line(ada).startswith("Healthy.")
 
 
-def test_a_partly_failed_release_is_not_healthy_until_it_is_rolled_back(ada):
+def test_a_partly_failed_release_is_not_healthy_until_it_is_rolled_back(
+    ada, monkeypatch
+):
     release = f"Release 1, commit {read_commit(ada)}"
     ada.code("v2", "api")
     ada.code("broken")
@@ -67,6 +70,11 @@ def test_a_partly_failed_release_is_not_healthy_until_it_is_rolled_back(ada):
     line = read_line(ada)
     assert line.startswith("Serving, but the last update failed to deploy")
     assert line.endswith(f"{release}, except for notes_api.")
+
+    assert "azure-swarm rollback" in ada.must("releases").text
+    with monkeypatch.context() as running_update:
+        running_update.setattr(takeover, "was_interrupted", lambda _export: True)
+        assert "azure-swarm rollback" not in ada.must("releases").text
 
     ada.must("rollback --yes --service migrate")
     assert read_line(ada) == f"Healthy. {release}."

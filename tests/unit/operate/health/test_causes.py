@@ -224,7 +224,7 @@ def test_doctor_names_a_host_that_recover_restarts_only_by_name(
 
     survey = outages.make_survey(observation)
 
-    assert doctor.examine(observation)[0].command == command
+    assert [one.command for one in doctor.check_connections(observation)] == [command]
     assert survey.list_revivable("") == restarted
     assert survey.list_revivable("worker-0") == ["worker-0"]
 

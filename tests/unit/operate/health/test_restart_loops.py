@@ -1,6 +1,7 @@
 """When a replica is in a restart loop, and how long a command waits for new tasks."""
 
 import dataclasses
+from unittest import mock
 
 import pytest
 
@@ -12,6 +13,8 @@ from azure_swarm.operate.health import (
     verdicts,
 )
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import disk_services
 from tests.doubles import virtual_time
 from tests.doubles.fake_pulumi import open_stack
 from tests.unit.operate import samples
@@ -42,7 +45,13 @@ _LOOPS = {
     "three late failures": [*fail(3, after=100, ago=60), run(60)],
     "a failure every ten minutes": [*fail(3, after=600, ago=299), run(299)],
 }
+_PERIODIC = [
+    *fail(1, after=10, ago=_DAY + 600),
+    task("complete", _DAY + 600, 600),
+    task("ready", 600, 600),
+]
 _STABLE = {
+    "periodic run after an old failure": _PERIODIC,
     "two late failures": [*fail(2, after=100, ago=5), run(5)],
     "waited for its database after a reboot": [
         *fail(1, after=900, ago=31),
@@ -86,6 +95,27 @@ def test_a_single_failure_is_not_called_a_loop():
     )
 
     assert finding.what == "Task shop_web.1 has exited soon after its start."
+
+
+@pytest.mark.parametrize(("seconds", "is_looping"), [(29, True), (31, False)])
+def test_a_task_that_passes_its_health_check_recovers_sooner(seconds, is_looping):
+    failures = fail(3, after=105, ago=seconds)
+    for failure in failures:
+        failure["Status"]["Err"] = "dockerexec: unhealthy container"
+
+    assert bool(doctor.examine(observe([*failures, run(seconds)]))) is is_looping
+
+
+@pytest.mark.parametrize(
+    ("tasks", "is_back"), [(_PERIODIC, True), (_LOOPS["first early failure"], False)]
+)
+def test_recover_does_not_wait_for_the_next_run_of_a_periodic_service(tasks, is_back):
+    swarm = samples.make_swarm()
+    client = mock.create_autospec(SwarmClient, instance=True)
+    client.list_tasks.return_value = tasks
+    client.list_node_objects.return_value = swarm.nodes
+
+    assert virtual_time.run(disk_services.is_back(client, swarm.services[0])) is is_back
 
 
 @pytest.fixture

@@ -152,6 +152,19 @@ def test_up_waits_for_the_first_certificate_and_says_so(proxy, monkeypatch, caps
     assert "60 days left\n\nHealthy. " in capsys.readouterr().out
 
 
+def test_a_slow_application_gets_the_longer_timeout_of_sites(proxy, monkeypatch):
+    def start_application(sentence):
+        if "got 502" in sentence:
+            proxy.statuses[f"{SHOP}/"] = 200
+
+    proxy.certify(SHOP)
+    proxy.statuses[f"{SHOP}/"] = 502
+    monkeypatch.setattr(deployed, "_SITES_SECONDS", 60)
+    monkeypatch.setattr(terminal, "log", start_application)
+
+    assert end_update(make_pulumi(proxy), 0) == 0
+
+
 def test_up_waits_until_all_proxies_have_the_routes(proxy):
     proxy.certify(SHOP)
     # The first survey meets only proxies that are up to date.
