@@ -12,8 +12,8 @@ from azure_swarm.operate.health import (
     swarm_checks,
     verdicts,
 )
+from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import disk_services
 from tests.doubles import virtual_time
 from tests.doubles.fake_pulumi import open_stack
@@ -109,13 +109,15 @@ def test_a_task_that_passes_its_health_check_recovers_sooner(seconds, is_looping
 @pytest.mark.parametrize(
     ("tasks", "is_back"), [(_PERIODIC, True), (_LOOPS["first early failure"], False)]
 )
-def test_recover_does_not_wait_for_the_next_run_of_a_periodic_service(tasks, is_back):
+def test_recover_does_not_wait_for_the_next_run_of_a_periodic_service(
+    tasks, is_back, monkeypatch
+):
     swarm = samples.make_swarm()
-    client = mock.create_autospec(SwarmClient, instance=True)
-    client.list_tasks.return_value = tasks
-    client.list_node_objects.return_value = swarm.nodes
+    (service,) = swarm.services
+    read = mock.AsyncMock(return_value=(service, tasks, swarm.nodes))
+    monkeypatch.setattr(convergence, "read_service", read)
 
-    assert virtual_time.run(disk_services.is_back(client, swarm.services[0])) is is_back
+    assert virtual_time.run(disk_services.is_back(None, service)) is is_back
 
 
 @pytest.fixture

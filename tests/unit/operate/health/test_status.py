@@ -213,7 +213,8 @@ def test_a_task_without_a_node_is_shown_with_its_error():
 
 
 def test_without_a_manager_the_verdict_has_the_reason():
-    desired = samples.make_observation().desired
+    nodes = samples.make_observation().desired.nodes
+    desired = state.DesiredSwarm(nodes, {"shop_edge": samples.make_spec()})
     seen = observe({"shop_edge:80": BAD}, desired, None, "manager-0: no leader")
 
     text = status.make_text(status.make_status("dev", OUTPUTS), seen)
