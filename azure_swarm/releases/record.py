@@ -1,7 +1,7 @@
 """The record of what a cluster should run: its releases, rollbacks and promotion."""
 
 import dataclasses
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import TypeVar
 
 from azure_swarm import hints
@@ -255,10 +255,12 @@ class Record:
         services: Services,
         applications: Origins | None = None,
         only: str = "",
+        unfinished: Collection[str] = (),
     ) -> None:
         """Record the deployed services, and add a release if any of them has changed.
 
-        If `only` names an application, the failures of the others stay on record.
+        If `only` names an application, the failures of the others stay on record. The release
+        repeats the last release of each `unfinished` application, which may run mixed versions.
         """
         changed = {
             get_application(one) for one in list_changed(self.services, services)
@@ -271,11 +273,17 @@ class Record:
         if not changed:
             return
 
+        released = dict(services)
+        for application in unfinished:
+            if last := self.find(self.get_current(application)):
+                for name in select(services, application):
+                    del released[name]
+                released |= select(last.services, application)
         previous = {name: self.get_current(name) for name in sorted(changed)}
         release = Release(
             self.newest + 1,
             origin,
-            dict(services),
+            released,
             previous,
             applications or {},
         )

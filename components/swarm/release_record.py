@@ -316,7 +316,8 @@ class ReleaseRecord(pulumi.ComponentResource):
         applications = _choose_origins(self._update, services, checkouts)
         origin = _make_origin(self._update, self._checkout, applications)
         declared = kept.intersection(stored.declared).union(deployed)
-        stored.add(origin, services, applications, self._update.request.application)
+        only = self._update.request.application
+        stored.add(origin, services, applications, only, unfinished)
         stored.unreleased |= unreleased
         stored.declared = sorted(declared)
         stored.platform = self._platform

@@ -7,7 +7,7 @@ import pytest
 from azure_swarm.engine_api import Service
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import failed_runs
-from azure_swarm.releases import holds, record, versions
+from azure_swarm.releases import holds, origins, record, versions
 from tests.team import notes, one_source, released_version
 from tests.team.lab import FAST
 from tests.team.one_source import PROMOTE, STACKS, Team
@@ -255,6 +255,20 @@ def test_a_job_stays_held_while_another_application_holds_its_source():
     assert holds.decide(stored, wanted, keeps_images=False) == {}
 
 
+def test_the_release_of_another_application_does_not_record_a_mixture():
+    good, bad = versions.Version("app@sha256:1"), versions.Version("app@sha256:2")
+    stored = record.Record()
+    stored.add(origins.Origin(), {"notes_web": good})
+    stored.add(origins.Origin(), {"notes_web": bad, "notes_mailer": bad})
+    stored.roll_back("notes_web", bad, stored.find(1))
+    stored.rolled_back["notes"] = 1
+    blog = {"blog_blog": versions.Version("ghost:5")}
+
+    stored.add(origins.Origin(), stored.services | blog, unfinished=["notes"])
+
+    assert stored.find(3).services == {"notes_web": good} | blog
+
+
 def test_a_fixed_variable_of_one_service_ends_the_rollback_of_its_source(fast_lab):
     team = Team(fast_lab)
     team.release("v1")
@@ -394,7 +408,7 @@ def test_no_rollback_is_suggested_if_it_would_change_nothing(fast_lab):
 
     result = team.ada.run("up --keep-images --yes")
 
-    assert "notes_db: changed by a failed update" in result.text
+    assert "except for notes_db" in result.text
     assert "rollback" not in result.text
 
 

@@ -227,7 +227,8 @@ def test_the_plan_shows_a_tag_that_the_release_did_not_run(fast_lab):
     plan = ada.must(f"{PROMOTE} --json").json
 
     assert plan["images"]["notes_cache"]["wanted"] == "nginx:2"
-    assert "did not run that image" in plan["warnings"][0]
+    assert "The compose files of notes have changed" in plan["warnings"][0]
+    assert "did not run that image" in plan["warnings"][1]
 
 
 @pytest.mark.long

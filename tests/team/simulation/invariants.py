@@ -35,13 +35,14 @@ def _one_version(command, history):
     if command.rolls_back:
         # A service that the release did not have follows with the next update.
         commits = [target.commit for target in history.list_targets(command)]
-        codes = {
-            task.version.code
-            for task in command.after.tasks
-            if task.source == "notes"
-            if f"{task.service} was added later" not in command.text
-            or all(task.service in application.list_services(one) for one in commits)
-        }
+        codes = set()
+        for task in command.after.tasks:
+            is_new = any(
+                task.service not in application.list_services(one) for one in commits
+            )
+            is_named = f"{task.service} was added later" in command.text
+            if task.source == "notes" and not (is_new and is_named):
+                codes.add(task.version.code)
     is_exempt = command.deploys and history.keeps_images(command)
     if command.code == 0 and len(codes) > 1 and not is_exempt:
         yield f"notes runs {sorted(codes)}"
@@ -60,6 +61,11 @@ def _mixture_is_no_release(command, _history):
 def _rejected_stays_away(command, history):
     """A rolled-back version does not run again until a fix or a lift."""
     for task in command.started:
+        running = command.before.running.get(task.service)
+        is_left = running and _is_rejected(history, task.source, running.code)
+        if is_left and history.keeps_images(command):
+            # The rollback has left this new service alone, so it never stopped running.
+            continue
         rollback = history.rollbacks.get(task.source)
         if rollback and rollback.must_hold(history.get_request(command, task.source)):
             undone = rollback.rejected.items() - rollback.restored.items()
@@ -374,6 +380,9 @@ def _has_new_build(command, history, task, old):
     if task.version.digest == old.digest:
         return False
     if command.rolls_back or history.find_promotion(command):
+        return True
+    if history.was_job_held and task.version.digest in command.before.digests:
+        # A new service follows a rollback to the image that the others have already.
         return True
     context = history.contexts.get(old.digest)
     if context is None:
