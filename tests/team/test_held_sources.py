@@ -256,7 +256,8 @@ def test_a_job_stays_held_while_another_application_holds_its_source():
 
 
 def test_the_release_of_another_application_does_not_record_a_mixture():
-    good, bad = versions.Version("app@sha256:1"), versions.Version("app@sha256:2")
+    good = versions.Version("app@sha256:1")
+    bad = versions.Version("app@sha256:2")
     stored = record.Record()
     stored.add(origins.Origin(), {"notes_web": good})
     stored.add(origins.Origin(), {"notes_web": bad, "notes_mailer": bad})

@@ -434,6 +434,8 @@ def _list_unrestored(command, release, name):
     differences = []
     for service, wanted in release.running.items():
         is_exempt = service == "notes_db" and not command.names("db")
+        # An earlier rollback may have left a newer service beside the release.
+        is_exempt |= service not in application.list_services(release.commit)
         if (
             service.startswith(name)
             and service in command.after.specs
