@@ -157,8 +157,10 @@ class Story:
 
         self.lab.wait_for(run())
 
-    async def _probe(self, urls, _seconds=0):
+    async def _probe(self, urls, seconds=0):
         """Let the site respond while a running host has a task of `web`."""
+        if seconds:
+            await asyncio.to_thread(self._pass, 10)
         swarm = self.outages.machines.swarm
         tasks = [swarm.objects.tasks[task] for task in self.lab.tasks("notes_web")]
         is_up = any(swarm.machine_of(task["NodeID"]) for task in tasks)
