@@ -429,3 +429,18 @@ def test_a_colleague_on_0_3_0_shares_the_holds(lab, tmp_path_factory):
         ada.must(f"up -s {stack} --yes")
         running = lab.running(stack)
         assert {running[name] for name in ("web", "worker", "migrate")} == {version}
+
+
+def test_a_named_job_follows_its_rollback_after_another_applications_release(fast_lab):
+    team = Team(fast_lab)
+    ada = team.ada
+    ada.set("dev", applications=["notes=../compose.yaml", "wiki=wiki.yaml"])
+    ada.write("deploy/wiki.yaml", "services: {web: {image: 'nginx:1'}}")
+    team.release("v1", "v2")
+    ada.must("rollback --yes")
+    ada.write("deploy/wiki.yaml", "services: {web: {image: 'nginx:2'}}")
+    ada.must("up --yes")
+
+    ada.must("rollback --yes --service migrate")
+
+    assert team.migrations == ["v1", "v2", "v1"]

@@ -161,6 +161,10 @@ class Planner:
             targets = dict.fromkeys(applications, find_release(self.record, number))
         else:
             targets = self._choose_targets(application, applications)
+        # A named service may still have to follow an earlier rollback of its application.
+        for key in map(record.get_application, named):
+            if release := self.record.find(self.record.rolled_back.get(key, 0)):
+                targets.setdefault(key, release)
 
         plan = Plan(targets)
         for name in self.running:

@@ -179,6 +179,8 @@ class Team:
         if event.subject == "status" or failure.is_killed or "pulumi" in failure.words:
             text = self._run(event, "status").text
             needs_advice = is_mixed
+        if "add its options" in text and "--build" in failure.words:
+            text = text.replace("> azure-swarm up", "> azure-swarm up --build")
         lines = _list_advice(text)
         self._tell(f"{event.actor} follows the advice {lines}")
         if needs_advice and not lines:
