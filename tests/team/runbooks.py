@@ -5,7 +5,7 @@ import shlex
 
 from tests import manual
 
-_DEPLOYED = re.compile(r"\d:\d\d +(\w+) .*(?:runs now|last deployed)")
+_DEPLOYED = re.compile(r"The deployed commit, .* is (\w+)")
 
 
 class Runbook:

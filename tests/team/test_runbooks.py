@@ -111,18 +111,17 @@ def test_a_deleted_storage_host_is_recreated(deploy):
     assert team.hosts.find_record("manager-0")
 
 
-@pytest.mark.long
 def test_a_repair_keeps_the_hosts_that_were_added_after_the_release(deploy):
     team = deploy()
     team.ada.set("dev", workers="2")
-    team.ada.commit()
+    commit = team.ada.commit()
     team.ada.must("up --yes")
     team.hosts.delete("worker-1")
 
     with team.following("A VM was deleted") as runbook:
         runbook.skip(2)
 
-    assert team.bob.git("rev-parse", runbook.values["COMMIT"]) == team.commit
+    assert team.bob.git("rev-parse", runbook.values["COMMIT"]) == commit
     assert team.hosts.find_record("worker-1")
 
 
@@ -325,3 +324,16 @@ def test_a_new_stack_copies_the_disk_of_a_stack_without_state(lab, monkeypatch):
     disks = store.Store(lab._records).list_of(topology.DISK)
     sources = {one.inputs["creationData"].get("sourceResourceId") for one in disks}
     assert sources == {None, old_disk}
+
+
+def test_a_rollback_outlasts_a_new_swarm(deploy):
+    team = deploy()
+    team.ada.release("bad")
+    team.ada.must("rollback --yes")
+    team.hosts.delete("manager-0")
+
+    with team.following("All managers are lost") as runbook:
+        runbook.skip(3)
+    team.ada.must("up --yes")
+
+    assert team.lab.running()["web"] == "v1"

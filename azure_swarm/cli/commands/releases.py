@@ -46,6 +46,10 @@ def run(stack: Stack, as_json: bool) -> int:
     print(
         messages.make_table(heads, table) or f"Stack {stack.name} has no release yet."
     )
+    # A change of hosts or settings is no release, so it may come from a later commit.
+    commit = "" if stored.released_alone else stored.checkout
+    if commit := commit or (listed[0].origin.commit if listed else ""):
+        print(f"The deployed commit, which the last update used, is {commit[:10]}.")
     for name, hold in sorted(stored.holds.items()):
         print(f"Service {name} is rolled back to release {hold.release}.")
     for name in left_alone:
