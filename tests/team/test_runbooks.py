@@ -168,20 +168,6 @@ def test_a_new_swarm_replaces_the_lost_managers(deploy):
 
 
 @pytest.mark.long
-def test_a_new_swarm_does_not_run_a_release_that_was_rolled_back(deploy):
-    team = deploy(managers="3")
-    team.ada.release("v2")
-    team.ada.must("rollback --yes")
-    for host in MANAGERS:
-        team.hosts.delete(host)
-
-    with team.following("All managers are lost") as runbook:
-        runbook.skip(3)
-
-    assert team.has_rows()
-
-
-@pytest.mark.long
 def test_a_deleted_environment_runs_its_promoted_image_again(deploy):
     team = deploy()
     team.ada.must("pulumi stack init test")
@@ -337,3 +323,4 @@ def test_a_rollback_outlasts_a_new_swarm(deploy):
     team.ada.must("up --yes")
 
     assert team.lab.running()["web"] == "v1"
+    assert team.has_rows()

@@ -81,11 +81,9 @@ def show_success(
     released = _record_releases(stack) if _has_released(stack, before, report) else []
     _show_allowed_losses(stack)
     _show_spreading_hint(stack, before, report)
-    if isinstance(runner, runners.Summary):
-        print(_count_changes(report))
-    else:
-        print(f"{status.make_changes(report.changes)}\n")
+    if isinstance(runner, runners.Verbose):
         deployed.show_outputs(stack)
+    print(_count_changes(report))
     terminal.show(f"Took {time.monotonic() - started:.0f} s.")
 
     code = conclude(stack, "update")

@@ -295,8 +295,8 @@ def check_retirements(observation: Observation) -> list[Finding]:
     return findings
 
 
-# A finding can explain only later findings, so causes must precede their symptoms. A check with
-# an impact must need only the facts of `inspection.observe_health`.
+# A finding can explain only later findings, so causes must precede their symptoms. Each check
+# has the least impact of its findings. An impact may depend only on `inspection.observe_health`.
 CHECKS: Mapping[Callable[[Observation], list[Finding]], Impact] = {
     check_stopped: Impact.DEGRADED,
     check_connections: Impact.DEGRADED,
@@ -328,13 +328,11 @@ CHECKS: Mapping[Callable[[Observation], list[Finding]], Impact] = {
     check_leaving: Impact.NONE,
     check_restarts: Impact.NONE,
     swarm_checks.check_drift: Impact.NONE,
-    replica_checks.check_presence: Impact.DEGRADED,
     replica_checks.check_replicas: Impact.DEGRADED,
     port_checks.check_ports: Impact.NONE,
     port_checks.check_answers: Impact.DOWN,
     site_checks.check_proxies: Impact.DOWN,
     site_checks.check_routes: Impact.DEGRADED,
-    site_checks.check_certificates: Impact.DEGRADED,
     site_checks.check_names: Impact.NONE,
     site_checks.check_sites: Impact.DOWN,
     failed_releases.check_record: Impact.DEGRADED,
@@ -349,9 +347,8 @@ def run_checks(observation: Observation) -> list[Finding]:
     """Return the findings of every check, each with its impact."""
     findings = []
     for check, impact in CHECKS.items():
-        findings += [
-            dataclasses.replace(one, impact=impact) for one in check(observation)
-        ]
+        for one in check(observation):
+            findings.append(dataclasses.replace(one, impact=max(impact, one.impact)))
     return findings
 
 

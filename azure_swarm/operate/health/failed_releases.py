@@ -11,7 +11,12 @@ from azure_swarm.engine_api import (
 )
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import causes
-from azure_swarm.operate.health.observations import Observation, Plain, Swarm
+from azure_swarm.operate.health.observations import (
+    Observation,
+    Plain,
+    Swarm,
+    needs_swarm,
+)
 from azure_swarm.operate.messages import Finding
 from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.services import restoration
@@ -96,22 +101,21 @@ def suggest_rollback(observation: Observation, spec: Plain) -> tuple[str, str]:
     return command, caution
 
 
-def check_releases(observation: Observation) -> list[Finding]:
+@needs_swarm
+def check_releases(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find failed releases that are still deployed, and quote their last output."""
-    if observation.swarm is None:
-        return []
     findings = []
     for name in list_names(observation):
-        tasks = observation.swarm.list_tasks(name)
+        tasks = swarm.list_tasks(name)
         what = f"The failed release of service {name} is still deployed."
-        command, caution = suggest_rollback(observation, observation.swarm.specs[name])
+        command, caution = suggest_rollback(observation, swarm.specs[name])
         why = (
             f"Every new task uses the failed version{rollout_status.quote_errors(tasks)}. "
             f"Roll back, or deploy a fix.{caution}"
         )
         lines = observation.quote_log(tasks)
         explains = list_effects(name)
-        explains += causes.list_service_effects(observation.swarm, name)
+        explains += causes.list_service_effects(swarm, name)
         findings.append(Finding(what, why, command, lines, explains=explains))
     return findings
 

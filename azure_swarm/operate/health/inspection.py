@@ -313,23 +313,15 @@ async def _query_engines(
 ) -> list[Host]:
     async def query(name: str) -> Host:
         try:
-            return Host(name, await _request(hosts, name, "/info", {}, seconds))
+            return Host(name, await _get(hosts, name, "/info", seconds))
         except kit.ResourceError as error:
             return Host(name, error=str(error))
 
     return list(await asyncio.gather(*map(query, names)))
 
 
-async def _get(hosts: Hosts, name: str, path: str, **query: str) -> Any:
-    return await _request(hosts, name, path, query, _ENGINE_SECONDS)
-
-
-async def _request(
-    hosts: Hosts,
-    name: str,
-    path: str,
-    query: Mapping[str, str],
-    seconds: float,
+async def _get(
+    hosts: Hosts, name: str, path: str, seconds: float = _ENGINE_SECONDS, **query: str
 ) -> Any:
     try:
         async with asyncio.timeout(seconds):

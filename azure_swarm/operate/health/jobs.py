@@ -11,7 +11,12 @@ from collections.abc import Sequence
 
 from azure_swarm.engine_api import automation, cron, rollout_status
 from azure_swarm.operate.health import causes
-from azure_swarm.operate.health.observations import Observation, Plain, Swarm
+from azure_swarm.operate.health.observations import (
+    Observation,
+    Plain,
+    Swarm,
+    needs_swarm,
+)
 from azure_swarm.operate.messages import Finding
 
 # The managers check schedules once a minute, and may have to boot and elect a leader first.
@@ -106,10 +111,9 @@ def _find_last_run(tasks: Sequence[Plain], nodes: Sequence[Plain]) -> Run | None
     return Run(Result.SUCCEEDED, started, ended)
 
 
-def check_runs(observation: Observation) -> list[Finding]:
+@needs_swarm
+def check_runs(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find jobs whose last run has failed, or whose next run is overdue."""
-    if (swarm := observation.swarm) is None:
-        return []
     commands = observation.commands
     findings = []
     for job in list_jobs(swarm):

@@ -7,8 +7,9 @@ keep their Engine API format (https://docs.docker.com/engine/api/v1.41/).
 import collections
 import dataclasses
 import datetime
+import functools
 import statistics
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import arm, hints
@@ -439,6 +440,18 @@ class Observation:
             for name, report in self.reports.items()
             if name in self.desired.targets
         }
+
+
+def needs_swarm(
+    check: Callable[[Observation, Swarm], list[messages.Finding]],
+) -> Callable[[Observation], list[messages.Finding]]:
+    """Decorate a check so that it receives the live swarm, or is skipped if no manager responds."""
+
+    @functools.wraps(check)
+    def run(observation: Observation) -> list[messages.Finding]:
+        return check(observation, observation.swarm) if observation.swarm else []
+
+    return run
 
 
 @dataclasses.dataclass(frozen=True)

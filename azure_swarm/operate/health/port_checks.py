@@ -2,7 +2,7 @@
 
 from azure_swarm.engine_api import Service, Task, views
 from azure_swarm.operate.health import causes, site_probes, swarm_checks
-from azure_swarm.operate.health.observations import Observation, Plain, Swarm
+from azure_swarm.operate.health.observations import Observation, Plain
 from azure_swarm.operate.messages import Finding
 
 _Cause = tuple[str, str]
@@ -69,9 +69,6 @@ def _find_cause(observation: Observation, name: str, port: views.Port) -> _Cause
 
     running = swarm.list_running(name)
     if not running:
-        if _is_unhealthy(swarm, name):
-            why = f"No task of service {name} has passed its health check."
-            return why, commands.make("logs", SERVICE=name)
         return f"No task of service {name} runs.", commands.make("status")
 
     is_host_port = published[port]
@@ -98,15 +95,6 @@ def _find_cause(observation: Observation, name: str, port: views.Port) -> _Cause
         )
         return why, commands.make("restart", SERVICE=name)
     return None
-
-
-def _is_unhealthy(swarm: Swarm, name: str) -> bool:
-    """True if a task has yet to pass its health check, or the latest task error is "unhealthy"."""
-    statuses = [task["Status"] for task in swarm.list_tasks(name)]
-    if any(status["State"] == "starting" for status in statuses):
-        return True
-    errors = [status["Err"] for status in statuses if status.get("Err")]
-    return bool(errors) and "unhealthy" in errors[0]
 
 
 def _is_on_ingress(task: Plain) -> bool:

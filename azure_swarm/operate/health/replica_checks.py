@@ -1,4 +1,4 @@
-"""Checks that every node, service and replica is there, without I/O.
+"""Checks that every service runs its replicas, without I/O.
 
 Earlier checks look for the reasons, so these findings are usually their symptoms.
 """
@@ -7,44 +7,28 @@ from azure_swarm.engine_api import Service, automation, rollout_status
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import causes, failed_releases
 from azure_swarm.operate.health.observations import (
-    NOTHING,
     Observation,
     Plain,
     Swarm,
-    list_drift,
+    needs_swarm,
 )
 from azure_swarm.operate.messages import Finding
 
 
-def check_presence(observation: Observation) -> list[Finding]:
-    """Report nodes and services that the state has, but the swarm does not."""
-    if observation.swarm is None:
-        return []
-    return [
-        Finding(
-            f"{drift.kind.capitalize()} {drift.name} is missing.",
-            "It has been removed from the swarm.",
-            observation.commands.recreate,
-            about=[causes.spec(drift.name), causes.host(drift.name)],
-            explains=[causes.health(drift.name)],
-        )
-        for drift in list_drift(observation.desired, observation.swarm)
-        if not drift.path and drift.found == NOTHING
-    ]
-
-
-def check_replicas(observation: Observation) -> list[Finding]:
+@needs_swarm
+def check_replicas(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report services that run too few tasks, or have not converged."""
-    if (swarm := observation.swarm) is None:
-        return []
     findings = []
     for service in failed_releases.list_expected(observation):
         name = Service(service).name
         problem = _find_problem(observation, swarm, service)
         if problem and name not in observation.paused:
+            why = f"The swarm reports: {swarm.judge(service).text.rstrip('.')}."
+            if rollout_status.list_in(swarm.list_tasks(name), "starting"):
+                why += " A task serves only after it has passed its health check."
             finding = Finding(
                 f"Service {name} {problem}.",
-                f"The swarm reports: {swarm.judge(service).text.rstrip('.')}.",
+                why,
                 observation.commands.make("logs", SERVICE=name),
                 about=failed_releases.list_effects(name),
                 explains=[causes.health(name)],

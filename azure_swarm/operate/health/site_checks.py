@@ -10,7 +10,7 @@ from azure_swarm.operate import messages
 from azure_swarm.operate.health import causes
 from azure_swarm.operate.health.observations import Observation, Plain
 from azure_swarm.operate.health.site_probes import CERTIFICATES, PROXY, Site, Survey
-from azure_swarm.operate.messages import Finding
+from azure_swarm.operate.messages import Finding, Impact
 from azure_swarm.providers.swarm.services import explanations
 
 _DAY = 86_400
@@ -34,17 +34,13 @@ def list_missing(survey: Survey) -> list[str]:
         missing.append("the proxies to load the routes")
 
     for site in survey.plan.sites:
-        if _awaits_certificate(survey, site):
+        is_due = site.needs_certificate and _leads_here(survey, site.name)
+        if is_due and not _is_certified(survey, site.name):
             missing.append(f"the certificate of {site.name}")
         elif not survey.answers[site.url].succeeded:
             result = survey.answers[site.url].text
             missing.append(f"a successful response from {site.url} (got {result})")
     return list(dict.fromkeys(missing))
-
-
-def _awaits_certificate(survey: Survey, site: Site) -> bool:
-    is_due = site.needs_certificate and _leads_here(survey, site.name)
-    return is_due and not _is_certified(survey, site.name)
 
 
 def _has_routes(survey: Survey) -> bool:
@@ -212,18 +208,8 @@ def _make_proxy_finding(
     return Finding(what, why, command, lines, about)
 
 
-def check_certificates(observation: Observation) -> list[Finding]:
-    """Report hostnames that point to the stack, but have no valid certificate."""
-    return _check_names(observation, awaited=True)
-
-
 def check_names(observation: Observation) -> list[Finding]:
-    """Report wrong DNS records, and certificates that are overdue for renewal."""
-    return _check_names(observation, awaited=False)
-
-
-def _check_names(observation: Observation, *, awaited: bool) -> list[Finding]:
-    """Check the hostnames whose certificate is awaited, or the other hostnames.
+    """Report wrong DNS records, and certificates that are missing, expired or overdue for renewal.
 
     A hostname with a valid certificate is allowed to resolve to another IP address, because a CDN
     may be in front of the proxies.
@@ -234,17 +220,15 @@ def _check_names(observation: Observation, *, awaited: bool) -> list[Finding]:
     restart = observation.commands.make("restart", SERVICE=CERTIFICATES)
     refusals = _read_refusals(observation)
     https_names = {site.name for site in survey.plan.sites if site.is_https}
-    waiting = {
-        site.name for site in survey.plan.sites if _awaits_certificate(survey, site)
-    }
 
     findings = []
     for name in sorted({site.name for site in survey.plan.sites}):
         problem = _find_certificate_problem(survey, name)
-        if (name in waiting) != awaited or (name in https_names and not problem):
+        if name in https_names and not problem:
             continue
 
         lines = (_quote(refusals[name]),) if name in refusals else ()
+        impact = Impact.NONE if _is_certified(survey, name) else Impact.DEGRADED
         if not _leads_here(survey, name):
             address = survey.plan.address
             found = ", ".join(survey.addresses[name]) or "no address"
@@ -271,7 +255,7 @@ def _check_names(observation: Observation, *, awaited: bool) -> list[Finding]:
                 "are not delayed."
             )
             command = observation.commands.make("doctor")
-            findings.append(Finding(problem, why, command, lines))
+            findings.append(Finding(problem, why, command, lines, impact=impact))
         elif problem:
             why = (
                 "The certificate authority must reach the hostname on port 80. "
@@ -280,7 +264,7 @@ def _check_names(observation: Observation, *, awaited: bool) -> list[Finding]:
                 "A restart retries immediately."
             )
             about = [causes.health(CERTIFICATES)]
-            findings.append(Finding(problem, why, restart, lines, about))
+            findings.append(Finding(problem, why, restart, lines, about, impact=impact))
     return findings
 
 

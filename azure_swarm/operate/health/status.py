@@ -77,21 +77,6 @@ def make_status(stack: str, outputs: Mapping[str, Any]) -> Status:
     )
 
 
-def make_changes(changes: Sequence[pulumi_cli.Change]) -> str:
-    """Format the resources that `up` changed as a table."""
-    rows = [
-        [
-            row["change"],
-            messages.join_names(row["hosts"]),
-            messages.join_names(row["services"]),
-            str(row["others"]),
-        ]
-        for row in list_changes(changes)
-    ]
-    heads = ["CHANGE", "HOSTS", "SERVICES", "OTHER RESOURCES"]
-    return messages.make_table(heads, rows) or "Nothing changed."
-
-
 def list_changes(changes: Sequence[pulumi_cli.Change]) -> list[dict[str, Any]]:
     """Group resource changes by operation, such as created or updated.
 

@@ -2,8 +2,7 @@
 
 import collections
 import dataclasses
-import functools
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
 from azure_swarm.engine_api import (
     NodeFacts,
@@ -25,8 +24,9 @@ from azure_swarm.operate.health.observations import (
     Plain,
     Swarm,
     list_drift,
+    needs_swarm,
 )
-from azure_swarm.operate.messages import Finding
+from azure_swarm.operate.messages import Finding, Impact
 from azure_swarm.providers.swarm.services import restart_stopped
 
 LOST_MACHINE = (
@@ -47,24 +47,12 @@ _STORAGE = "storage=true"
 _RESOURCES = (("NanoCPUs", "CPUs", 1e9), ("MemoryBytes", "MiB of memory", 2**20))
 
 
-def _needs_swarm(
-    check: Callable[[Observation, Swarm], list[Finding]],
-) -> Callable[[Observation], list[Finding]]:
-    """Decorate a check so that it receives the live swarm, or is skipped if no manager responds."""
-
-    @functools.wraps(check)
-    def run(observation: Observation) -> list[Finding]:
-        return check(observation, observation.swarm) if observation.swarm else []
-
-    return run
-
-
 def check_state(observation: Observation) -> list[Finding]:
     """Report nodes that are listed in the stack's outputs but missing from Pulumi's state."""
     if not observation.lost_nodes:
         return []
     lost = ", ".join(observation.lost_nodes)
-    what = f"Pulumi's state does not contain {lost}, but the stack's outputs do."
+    what = f"The state does not contain {lost}, but the stack's outputs do."
     why = (
         "'refresh' removes unreachable nodes from the state. "
         "'up' adopts the nodes that are still running, and recreates the others."
@@ -142,7 +130,7 @@ def _make_host_finding(
     )
 
 
-@_needs_swarm
+@needs_swarm
 def check_expired(observation: Observation, _swarm: Swarm) -> list[Finding]:
     """Find hosts whose certificates expired while they were stopped."""
     why = (
@@ -164,7 +152,7 @@ def _get_state(host: Host | None) -> str:
     return str(host.membership.get("LocalNodeState", ""))
 
 
-@_needs_swarm
+@needs_swarm
 def check_managers(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Find managers that the other managers cannot reach."""
     findings = []
@@ -192,7 +180,7 @@ def _is_unreachable_manager(node: Plain) -> bool:
     return NodeFacts(node).reachability == "unreachable"
 
 
-@_needs_swarm
+@needs_swarm
 def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report nodes that are down or have left the swarm, and whether their VMs still respond."""
     commands = observation.commands
@@ -254,7 +242,7 @@ def check_nodes(observation: Observation, swarm: Swarm) -> list[Finding]:
     return findings
 
 
-@_needs_swarm
+@needs_swarm
 def check_drift(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report drift between the live swarm and Pulumi's state, unless another check covers it."""
     commands = observation.commands
@@ -340,10 +328,14 @@ def _explain_drift(
     ):
         why += " That includes the images, so check out the deployed commit first."
         command = f"{commands.make('refresh')} && {commands.make('up')}"
-    return Finding(what, why, command, lines, about, explains=about[:1])
+    if drifts[0].path:
+        return Finding(what, why, command, lines, about, explains=about[:1])
+    what = f"{kind.capitalize()} {name} is missing."
+    explains = [causes.health(name)]
+    return Finding(what, why, command, (), about, explains, impact=Impact.DEGRADED)
 
 
-@_needs_swarm
+@needs_swarm
 def check_constraints(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report temporary placement constraints that an interrupted operation left on services.
 
@@ -397,7 +389,7 @@ def _find_successor(swarm: Swarm, name: str, node_ids: Sequence[str]) -> str:
     return ""
 
 
-@_needs_swarm
+@needs_swarm
 def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report failed service updates, and tasks that swarm no longer restarts.
 
@@ -445,7 +437,7 @@ def check_failures(observation: Observation, swarm: Swarm) -> list[Finding]:
     return findings
 
 
-@_needs_swarm
+@needs_swarm
 def check_one_off_jobs(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report one-off jobs that made the last `up` fail, with their last log lines."""
     findings = []
@@ -486,7 +478,7 @@ def _explain_stop(observation: Observation, name: str, task: Plain) -> Finding:
     return Finding(what, why, observation.commands.make("restart", SERVICE=name))
 
 
-@_needs_swarm
+@needs_swarm
 def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report tasks that are in a restart loop, with their last log lines."""
     findings = []
@@ -546,7 +538,7 @@ def _explain_exit(status: Plain) -> str:
     return f"{error}."
 
 
-@_needs_swarm
+@needs_swarm
 def check_pending_tasks(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report tasks that cannot be scheduled, and why each node is unsuitable."""
     services = swarm.service_names

@@ -125,8 +125,7 @@ def describe_trouble(observation: Observation) -> str:
 
 def _make_clause(finding: Finding) -> str:
     """Turn a finding's sentence into the rest of another sentence."""
-    text = finding.what.removesuffix(".")
-    return text if text.startswith("Pulumi") else text[0].lower() + text[1:]
+    return finding.what[0].lower() + finding.what[1:].removesuffix(".")
 
 
 def _report_release(

@@ -11,6 +11,7 @@ from azure_swarm.operate.health.observations import (
     Observation,
     Plain,
     Swarm,
+    needs_swarm,
 )
 from azure_swarm.operate.messages import Finding
 from azure_swarm.providers.swarm.volumes import data_loss
@@ -22,12 +23,9 @@ _FULL = 0.99
 _KIB_PER_MIB = 1024
 
 
-def check_waiting(observation: Observation) -> list[Finding]:
+@needs_swarm
+def check_waiting(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report services that an unfinished command has paused, usually to wait for the data disk."""
-    swarm = observation.swarm
-    if swarm is None:
-        return []
-
     command = observation.commands.make("up")
     has_failed_over = bool((observation.desired.disk or {}).get(disk.FORMER_HOSTS))
     finish = observation.commands.make("recover") if has_failed_over else command
@@ -63,17 +61,15 @@ def _find_successor(swarm: Swarm, name: str) -> str:
     return ""
 
 
-def check_homes(observation: Observation) -> list[Finding]:
+@needs_swarm
+def check_homes(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report service data that backups do not cover, unless `allowDataLoss` lists it."""
-    if observation.swarm is None:
-        return []
-
     findings = []
-    for name, spec in observation.swarm.specs.items():
+    for name, spec in swarm.specs.items():
         if disk.is_paused(spec):
             continue
         source, command = swarm_checks.find_source(observation, name)
-        for home in homes.list_at_risk(observation.swarm.complete_mounts(spec)):
+        for home in homes.list_at_risk(swarm.complete_mounts(spec)):
             if (name, home.target) in observation.empty_mounts:
                 continue
             data = home.data or mounts.make_volume_name(name, home.target)
@@ -91,15 +87,12 @@ def check_homes(observation: Observation) -> list[Finding]:
     return findings
 
 
-def check_options(observation: Observation) -> list[Finding]:
+@needs_swarm
+def check_options(observation: Observation, swarm: Swarm) -> list[Finding]:
     """Report existing volumes whose driver options differ from the options in the service spec.
 
     Docker applies the options only when it creates a volume.
     """
-    swarm = observation.swarm
-    if swarm is None:
-        return []
-
     findings = []
     for name in swarm.specs:
         outdated: dict[str, set[str]] = {}

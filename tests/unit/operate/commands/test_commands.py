@@ -409,7 +409,8 @@ def test_doctor_fails_if_something_is_wrong(machines, capsys):
         doctor.run(open_stack(make_deployed(), connect=connect_to(machines)), True) == 1
     )
     assert (
-        "service shop_web" in json.loads(capsys.readouterr().out)["findings"][0]["what"]
+        "Service shop_web is missing."
+        in json.loads(capsys.readouterr().out)["findings"][0]["what"]
     )
 
 
@@ -462,9 +463,9 @@ def test_a_state_that_lost_the_swarm_is_a_finding_and_explained(machines, capsys
 
     assert doctor.run(open_stack(pulumi, AZURE, connect_to(machines)), False) == 1
     verdict, finding, *_ = capsys.readouterr().out.split("\n\n")
-    assert verdict.startswith("Not healthy: Pulumi's state does not contain manager-0")
+    assert verdict.startswith("Not healthy: the state does not contain manager-0")
     assert finding.startswith(
-        "1. Pulumi's state does not contain manager-0, but the stack's outputs do."
+        "1. The state does not contain manager-0, but the stack's outputs do."
     )
     with pytest.raises(
         operate.ToolError, match=r"has no swarm, but its outputs list 1 node\."

@@ -4,7 +4,7 @@ import dataclasses
 
 import pytest
 
-from azure_swarm.operate.health import endpoints, port_checks, site_probes
+from azure_swarm.operate.health import doctor, endpoints, port_checks, site_probes
 from azure_swarm.operate.health.observations import HostReport
 from azure_swarm.operate.stack import state
 from tests.unit.operate import samples
@@ -19,9 +19,6 @@ WITH_PORT = samples.make_task(
     Status={"State": "running", "PortStatus": {"Ports": [ON_HOST]}}
 )
 ON_MANAGER = {**WITH_PORT, "NodeID": "id-manager-0"}
-UNHEALTHY = samples.make_task(
-    "failed", Status={"State": "failed", "Err": "dockerexec: unhealthy container"}
-)
 LOGS = "make logs SERVICE=shop_web"
 RESTART = "make restart SERVICE=shop_web"
 
@@ -44,8 +41,6 @@ def observe(port, tasks, answer="not ready", **desired):
     ("port", "tasks", "cause", "command"),
     [
         (INGRESS, [samples.make_task("failed")], "shop_web runs.", "make status"),
-        (INGRESS, [samples.make_task("starting")], "passed its health check", LOGS),
-        (INGRESS, [UNHEALTHY], "passed its health check", LOGS),
         (ON_HOST, [ON_MANAGER], "runs only on manager-0, to which", "make up"),
         (INGRESS, [samples.make_task()], "before the port was added", RESTART),
         (ON_HOST, [ATTACHED], "before the port was added", RESTART),
@@ -122,3 +117,11 @@ def test_an_address_that_does_not_answer_is_found():
         finding.what
         == "http://a/ (shop_web:80) does not respond: 503 Service Unavailable."
     )
+
+
+def test_a_task_that_is_starting_explains_its_port():
+    (finding,) = doctor.examine(observe(INGRESS, [samples.make_task("starting")]))
+
+    assert "passed its health check" in finding.why
+    assert finding.command == LOGS
+    assert [one.what for one in finding.symptoms] == ["No host serves port 80."]

@@ -47,16 +47,16 @@ def test_changes_name_hosts_and_services_and_count_the_rest():
         },
     }
 
-    text = status.make_changes(
+    rows = status.list_changes(
         [
             pulumi_cli.Change(verb, f"urn:pulumi:dev::p::{urn}")
             for urn, verb in urns.items()
         ]
     )
 
-    assert [line.split() for line in text.splitlines()[1:]] == [
-        ["created", "worker-0-aa", "-", "1"],
-        ["updated", "-", *(f"shop_{number}," for number in range(5)), "2", "more", "0"],
+    assert [list(row.values()) for row in rows] == [
+        ["created", ["worker-0-aa"], [], 1],
+        ["updated", [], [f"shop_{number}" for number in range(7)], 0],
     ]
 
 

@@ -27,7 +27,7 @@ def test_nodes_that_the_state_has_lost_are_taken_over_by_an_up():
     observation = samples.make_observation(lost_nodes=["manager-0", "worker-0"])
 
     assert take_only(swarm_checks.check_state(observation)) == Finding(
-        "Pulumi's state does not contain manager-0, worker-0, but the stack's outputs do.",
+        "The state does not contain manager-0, worker-0, but the stack's outputs do.",
         "'refresh' removes unreachable nodes from the state. "
         "'up' adopts the nodes that are still running, and recreates the others.",
         "make up KEEP_IMAGES=1",
