@@ -78,7 +78,7 @@ def _ask(stack: Stack, steps: Sequence[str]) -> None:
     """Show a plan, and raise `_Declined` unless the user confirms it."""
     terminal.show("Plan:")
     for step in steps:
-        terminal.show(f"  {step}")
+        terminal.say(f"  {step}")
     if not stack.cloud.confirm("Continue?"):
         raise _Declined
 
@@ -198,5 +198,5 @@ def _move_disk(
             f"{error} The data disk has not moved. A forced detach affects it like a power "
             f"failure, and may lose the latest writes. To accept that, run '{command}'."
         ) from error
-    terminal.show(f"The data disk is on {plan.target}. Later updates keep it there.")
+    terminal.say(f"The data disk is on {plan.target}. Later updates keep it there.")
     return True
