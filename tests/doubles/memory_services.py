@@ -4,13 +4,14 @@ services and their tasks.
 
 import base64
 import copy
+import datetime
 import hashlib
 import json
 from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm.providers.swarm.transport.hosts import EngineError
-from tests.doubles import memory_engine, memory_swarm, memory_tasks, virtual_time
+from tests.doubles import memory_engine, memory_swarm, memory_tasks
 
 _KINDS = ("networks", "configs", "secrets", "services")
 
@@ -200,7 +201,7 @@ class Objects:
         ):
             service["JobStatus"] = {
                 "JobIteration": {"Index": self.swarm.version},
-                "LastExecution": virtual_time.format_time(),
+                "LastExecution": datetime.datetime.now(datetime.UTC).isoformat(),
             }
 
     def _refuse_taken_ports(self, spec: dict[str, Any], service_id: str) -> None:

@@ -27,7 +27,7 @@ def loopback_only(monkeypatch):
 
     def connect_locally(self, address):
         is_file = not isinstance(address, tuple)
-        if is_file or address[0].startswith(("127.", "::1", "localhost")):
+        if is_file or address[0].startswith(("127.", "0.0.0.0", "::1", "localhost")):
             return connect(self, address)
         refused.append(address)
         raise ConnectionRefusedError
