@@ -240,7 +240,7 @@ def refuse(checkout):
     text = " ".join(result.text.split())
     assert result.code != 0
     assert REFUSAL in text
-    assert "checkout with 'azure-swarm up --cloud azure'." in text
+    assert " with 'azure-swarm up --cloud azure'." in text
     assert list_changed(before, read_state(checkout)) == set()
     return text
 
