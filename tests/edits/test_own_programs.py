@@ -345,6 +345,8 @@ def test_each_cluster_has_its_own_names_and_key_until_down(run, tmp_path, capsys
     assert capsys.readouterr().out.splitlines() == [
         "ssh east-manager-0.azure-swarm-dev--east",
         "ssh west-manager-0.azure-swarm-dev--west",
+        "",
+        "Destroyed stack dev.",
     ]
     assert len(keys) == 2
     assert not (tmp_path / ".ssh/azure-swarm").exists()
