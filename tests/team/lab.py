@@ -238,7 +238,10 @@ class Lab(contextlib.ExitStack):
         self._patch(setup, "provide", lambda *_arguments: 0)
         self._patch(setup, "make_environment", lambda given, _folder: dict(given))
         self._patch(inspection, "find_connection_error", find_nothing)
-        self._patch(clouds.Azure, "list_stopped", lambda _cloud, _ids: [])
+        # This picks a matching mock, because the method is asynchronous in released versions.
+        self.enter_context(
+            mock.patch.object(clouds.Azure, "list_stopped", return_value=[])
+        )
         self._patch(operator_role, "find_advice", lambda _stack: "")
         self._patch(admission, "_wait_for_effect", find_nothing)
         self._patch(site_probes, "take_survey", mock.AsyncMock(return_value=None))
