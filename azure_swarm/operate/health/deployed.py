@@ -71,11 +71,7 @@ def _show_cluster(stack: Stack, seconds: float) -> int:
     if waited > 3:
         terminal.log(f"Waited {waited:.0f} s for the load balancer to use the hosts.")
 
-    survey = None
-    if outputs.sites:
-        seconds = max(seconds, _SITES_SECONDS)
-        survey = operate.run(_wait_for_sites(stack, outputs.sites, seconds))
-
+    survey = wait_for_sites(stack, outputs.sites) if outputs.sites else None
     seen = inspection.observe_hosts(stack)
     seen = dataclasses.replace(seen, answers=answers, sites=survey)
     if is_serving(seen) and _is_settling(seen):
@@ -116,16 +112,11 @@ async def _wait_for_tasks(hosts: Hosts, seen: Observation) -> Observation:
 
 
 def wait_for_sites(stack: Stack, plan: site_probes.Plan) -> site_probes.Survey:
-    """Wait for sites that are not in the stack's outputs, and return the last probe results."""
-    return operate.run(_wait_for_sites(stack, plan, _SITES_SECONDS))
-
-
-async def _wait_for_sites(
-    stack: Stack,
-    plan: site_probes.Plan,
-    seconds: float,
-) -> site_probes.Survey:
     """Probe the sites until they are ready or the timeout expires, and return the last results."""
+    return operate.run(_wait_for_sites(stack, plan))
+
+
+async def _wait_for_sites(stack: Stack, plan: site_probes.Plan) -> site_probes.Survey:
     started = time.monotonic()
     next_progress = 0.0
     good_surveys = 0
@@ -134,13 +125,15 @@ async def _wait_for_sites(
         missing = site_checks.list_missing(survey)
         good_surveys = 0 if missing else good_surveys + 1
         waited = time.monotonic() - started
-        if good_surveys == _GOOD_SURVEYS or waited >= seconds:
+        if good_surveys == _GOOD_SURVEYS or waited >= _SITES_SECONDS:
             return survey
 
         if missing:
             if waited >= next_progress:
                 what = messages.join_names(missing)
-                terminal.log(f"Waiting for {what}: {waited:.0f} of {seconds:.0f} s.")
+                terminal.log(
+                    f"Waiting for {what}: {waited:.0f} of {_SITES_SECONDS:.0f} s."
+                )
                 next_progress = waited + _PROGRESS_SECONDS
             await asyncio.sleep(_PAUSE_SECONDS)
         survey = await site_probes.ask_proxies(survey)

@@ -43,6 +43,11 @@ class Answer:
     text: str
     succeeded: bool
 
+    @property
+    def reason(self) -> str:
+        """The text for a sentence that already says that the URL does not respond."""
+        return self.text.removeprefix("no answer: ")
+
 
 async def probe(url: str, seconds: float = TIMEOUT_SECONDS, name: str = "") -> Answer:
     """Probe a URL once. If `name` is given, request that virtual host."""

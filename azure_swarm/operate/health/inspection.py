@@ -96,6 +96,11 @@ def observe(stack: Stack) -> Observation:
 def observe_health(stack: Stack) -> Observation:
     """Read the hosts, swarm, release and URLs. Raise a `ToolError` without stack outputs."""
     stack.require_outputs()
+    return observe_deployed(stack)
+
+
+def observe_deployed(stack: Stack) -> Observation:
+    """Like `observe_health`, but also work while the first update is still running."""
     # The probes run concurrently, so that timeouts do not add up during an outage.
     with concurrent.futures.ThreadPoolExecutor() as thread:
         probing = thread.submit(operate.run, probe(stack))

@@ -141,9 +141,7 @@ class Swarm:
     @property
     def survey(self) -> surveys.Survey:
         """Return the part of the snapshot that the release record is compared with."""
-        services = {Service(service).name: service for service in self.services}
-        tasks = {name: self.list_tasks(name) for name in services}
-        return surveys.Survey(self.release_list, services, tasks)
+        return surveys.make(self.release_list, self.services, self.tasks)
 
     def complete_mounts(self, spec: Plain) -> Plain:
         """Return a copy of a service's spec with the volumes that its image has added."""

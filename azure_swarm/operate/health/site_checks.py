@@ -306,7 +306,7 @@ def check_sites(observation: Observation) -> list[Finding]:
         answer = survey.answers[site.url]
         if not answer.succeeded:
             about = [causes.health(site.service)]
-            what = f"{site.url} ({site.service}) does not respond: {answer.text}."
+            what = f"{site.url} ({site.service}) does not respond: {answer.reason}."
             command = observation.commands.make("logs", SERVICE=site.service)
             if answer.text.startswith("500"):
                 what = f"{site.url} ({site.service}) responds with {answer.text}."

@@ -70,7 +70,7 @@ class Collector:
         try:
             stack.reload()
             stack.require_hosts()
-            known = inspection.observe_hosts(stack)
+            known = inspection.observe_deployed(stack)
             make_view = view.Maker(stack.name, stack.outputs, stack.export)
             stack.connect(lambda hosts: self._follow(hosts, known, make_view, run))
         except Exception as error:
@@ -92,10 +92,9 @@ class Collector:
 
         async def observe_later() -> Observation:
             await asyncio.sleep(_HOSTS_SECONDS)
-            current = await inspection.add_hosts(self._stack, hosts, known)
-            return await self._complete(hosts, current)
+            return await self._observe_again(hosts, known)
 
-        observation = await self._complete(hosts, known)
+        observation = await inspection.add_details(self._stack, hosts, known)
         self._environment = make_view(observation)
         self._known_run = run
 
@@ -124,9 +123,12 @@ class Collector:
         if pending:
             pending.cancel()
 
-    async def _complete(self, hosts: Hosts, known: Observation) -> Observation:
-        """Add the URLs, the release and the details to an observation of the hosts."""
-        answers, sites = await inspection.probe(self._stack)
+    async def _observe_again(self, hosts: Hosts, known: Observation) -> Observation:
+        """Read the hosts and URLs concurrently, so that their timeouts do not add up."""
+        known, (answers, sites) = await asyncio.gather(
+            inspection.add_hosts(self._stack, hosts, known),
+            inspection.probe(self._stack),
+        )
         known = dataclasses.replace(known, answers=answers, sites=sites)
         known = inspection.add_releases(self._stack, known)
         return await inspection.add_details(self._stack, hosts, known)

@@ -1,5 +1,6 @@
 """Reads the services and tasks that a swarm really runs."""
 
+import collections
 import dataclasses
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -64,6 +65,17 @@ class Survey:
         return [task for task in self.tasks[name] if Task(task).keeps_running]
 
 
+def make(
+    listed: Mapping[str, Any], services: Sequence[ApiObject], tasks: Sequence[ApiObject]
+) -> Survey:
+    """Index a swarm's services and tasks by the service's name."""
+    by_id = collections.defaultdict(list)
+    for task in tasks:
+        by_id[task["ServiceID"]].append(task)
+    named = {Service(service).name: service for service in services}
+    return Survey(listed, named, {name: by_id[named[name]["ID"]] for name in named})
+
+
 def take(stack: Stack) -> Survey:
     """Read the swarm's services, tasks and release list from its managers.
 
@@ -71,13 +83,7 @@ def take(stack: Stack) -> Survey:
     """
 
     async def ask(client: SwarmClient) -> Survey:
-        listed = await client.list_tasks()
-        services = await client.index_services()
-        tasks = {}
-        for name, service in services.items():
-            tasks[name] = [
-                task for task in listed if task["ServiceID"] == service["ID"]
-            ]
-        return Survey(await swarm_list.read(client), services, tasks)
+        tasks = await client.list_tasks()
+        return make(await swarm_list.read(client), await client.list_services(), tasks)
 
     return stack.ask_swarm(ask)

@@ -128,7 +128,7 @@ def test_the_text_has_one_command_and_then_the_symptoms():
         "   - Task shop_web.1 keeps restarting: it has failed 3 times.",
         "   - Service shop_db runs 0 of 1 task.",
         "   - Service shop_web runs 0 of 1 task.",
-        "   - http://a/ (shop_web:80) does not respond: no answer: timed out.",
+        "   - http://a/ (shop_web:80) does not respond: timed out.",
     ]
 
 

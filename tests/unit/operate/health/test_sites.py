@@ -12,6 +12,7 @@ import shlex
 import socket
 import subprocess
 import threading
+from unittest import mock
 
 import pytest
 
@@ -62,7 +63,6 @@ def proxy(tmp_path, monkeypatch):
     """Return a proxy with the wanted routes and no certificate, which we trust."""
     folder = tmp_path / "it's mine" / "ca"
     folder.mkdir(parents=True)
-    monkeypatch.setattr(deployed, "_SITES_SECONDS", 0)
     monkeypatch.setattr(deployed, "_PAUSE_SECONDS", 0)
     with site_proxy.Proxy(folder) as started:
         monkeypatch.setenv("SANDBOX_HOME", str(folder.parent))
@@ -93,9 +93,10 @@ def make_pulumi(proxy, *urls):
 
 
 def end_update(pulumi, seconds, cloud=AZURE):
-    """End an update whose services all run, and return the exit code."""
+    """End an update whose services all run, with a timeout for sites. Return the exit code."""
     connect = test_inspection.connect_to(test_inspection.make_running(pulumi))
-    return deployed.wait_and_show(open_stack(pulumi, cloud, connect), seconds)
+    with mock.patch.object(deployed, "_SITES_SECONDS", seconds):
+        return deployed.wait_and_show(open_stack(pulumi, cloud, connect), 0)
 
 
 def survey(pulumi, cloud=AZURE):
@@ -159,10 +160,9 @@ def test_a_slow_application_gets_the_longer_timeout_of_sites(proxy, monkeypatch)
 
     proxy.certify(SHOP)
     proxy.statuses[f"{SHOP}/"] = 502
-    monkeypatch.setattr(deployed, "_SITES_SECONDS", 60)
     monkeypatch.setattr(terminal, "log", start_application)
 
-    assert end_update(make_pulumi(proxy), 0) == 0
+    assert end_update(make_pulumi(proxy), 60) == 0
 
 
 def test_up_waits_until_all_proxies_have_the_routes(proxy):
@@ -446,7 +446,7 @@ def test_doctor_finds_a_port_443_that_speaks_no_tls(proxy):
     (finding,) = examine(make_pulumi(proxy))
 
     assert finding.what.startswith(
-        f"https://{SHOP} (shop_web) does not respond: no answer"
+        f"https://{SHOP} (shop_web) does not respond: [SSL: "
     )
 
 
