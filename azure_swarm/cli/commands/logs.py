@@ -6,7 +6,7 @@ import json
 import re
 
 from azure_swarm import operate
-from azure_swarm.operate.access import early_logins
+from azure_swarm.operate.access import personal_logins
 from azure_swarm.operate.logs import entries, host_logs, service_logs
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
@@ -51,12 +51,12 @@ def run(
             await logs.follow(selection, show)
         return 0 if logs.is_complete else 1
 
-    with early_logins.open_stack(stack, stack.public) as connected:
-        connected.require_hosts()
-        if not follow:
-            return connected.connect(read)
-        with contextlib.suppress(KeyboardInterrupt):
-            connected.connect(read)
+    connected = personal_logins.open_stack(stack, stack.public)
+    connected.require_hosts()
+    if not follow:
+        return connected.connect(read)
+    with contextlib.suppress(KeyboardInterrupt):
+        connected.connect(read)
     return 0
 
 

@@ -7,7 +7,7 @@ import time
 
 from azure_swarm import operate
 from azure_swarm.operate import stacks, terminal
-from azure_swarm.operate.access import early_logins
+from azure_swarm.operate.access import personal_logins
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
@@ -49,7 +49,7 @@ def _describe(stack: Stack, *, as_json: bool) -> tuple[str, int]:
     # This import takes long enough to be worth overlapping with Pulumi's export.
     stacks.preload("azure_swarm.operate.health.reports")
     # The release record and the secret values that the drift check compares are encrypted.
-    with early_logins.open_stack(stack, stack) as connected:
-        from azure_swarm.operate.health import reports
+    connected = personal_logins.open_stack(stack, stack)
+    from azure_swarm.operate.health import reports
 
-        return reports.describe(connected, as_json=as_json)
+    return reports.describe(connected, as_json=as_json)

@@ -12,8 +12,12 @@ from azure_swarm.operate.azure import operator_role
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.transport import resource_manager, ssh_hosts, waiting
-from azure_swarm.providers.swarm.transport.hosts import CONNECT_SECONDS, Hosts
+from azure_swarm.providers.swarm.transport import resource_manager, waiting
+from azure_swarm.providers.swarm.transport.hosts import (
+    CONNECT_SECONDS,
+    PROXY_SECONDS,
+    Hosts,
+)
 from azure_swarm.providers.swarm.volumes import managed_disk
 
 RETURN_SECONDS = 300.0
@@ -55,7 +59,7 @@ class Survey:
 async def _responds(stack: Stack, hosts: Hosts, host: str) -> bool:
     """True if the jump host accepts a connection, or another host's Docker engine responds."""
     is_proxied = bool(stack.access.proxy_command)
-    seconds = (ssh_hosts.PROXY_SECONDS if is_proxied else 0) + CONNECT_SECONDS
+    seconds = (PROXY_SECONDS if is_proxied else 0) + CONNECT_SECONDS
     try:
         async with asyncio.timeout(seconds):
             engine = await hosts.engine(host)

@@ -14,6 +14,8 @@ from azure_swarm.providers import kit
 
 CONNECT_SECONDS = 15
 """The timeout for connecting to a host."""
+PROXY_SECONDS = 60
+"""The timeout with a proxy command, which may have to log in first."""
 GONE = 404
 """The HTTP status that Docker returns for an object that does not exist."""
 

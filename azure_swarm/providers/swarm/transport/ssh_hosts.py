@@ -12,7 +12,7 @@ import dataclasses
 import json
 import re
 import shlex
-from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
+from collections.abc import AsyncGenerator, Callable, Mapping
 from typing import Any
 
 import asyncssh
@@ -21,13 +21,12 @@ from azure_swarm import ssh
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import (
     CONNECT_SECONDS,
+    PROXY_SECONDS,
     EngineError,
     HostUnreachable,
 )
 
 DOCKER_SOCKET = "/var/run/docker.sock"
-# A proxy command may have to log in first.
-PROXY_SECONDS = 60
 REQUEST_SECONDS = 120
 _READ_BYTES = 65_536
 _BAD_REQUEST = 400
@@ -54,7 +53,7 @@ class PersonalLogin:
     """An operator's personal key, and the source of the shared key in case that key fails."""
 
     key: asyncssh.SSHKeyPair
-    read_shared_key: Callable[[], Awaitable[str]]
+    read_shared_key: Callable[[], str]
 
 
 class _Attempt(asyncssh.SSHClient):
@@ -88,13 +87,6 @@ class SshHosts:
         """Register the network addresses of more hosts, without overwriting existing entries."""
         merged = {**addresses, **(self._access.addresses or {})}
         self._access = dataclasses.replace(self._access, addresses=merged)
-
-    def start_connecting(self, host: str) -> None:
-        """Start to connect to a host in the background, unless an attempt is in progress."""
-        if host not in self._dials:
-            dial = asyncio.ensure_future(self._open(host))
-            dial.add_done_callback(lambda done: self._keep(host, done))
-            self._dials[host] = dial
 
     async def engine(self, host: str) -> "SocketEngine":
         """Return a client for a host's Docker engine; see `Hosts.engine`."""
@@ -194,7 +186,10 @@ class SshHosts:
         known = self._connections.get(host)
         if known is not None and not known.is_closed():
             return known
-        self.start_connecting(host)
+        if host not in self._dials:
+            dial = asyncio.ensure_future(self._open(host))
+            dial.add_done_callback(lambda done: self._keep(host, done))
+            self._dials[host] = dial
         # Shield the shared attempt, so that one cancelled caller does not cancel it for all.
         return await asyncio.shield(self._dials[host])
 
@@ -220,9 +215,7 @@ class SshHosts:
             if not attempt.has_reached_login:
                 raise
         # A new host may not have the key yet, or the SSH agent may have refused to sign.
-        return await self._log_in(
-            host, await self._personal.read_shared_key(), _Attempt()
-        )
+        return await self._log_in(host, self._personal.read_shared_key(), _Attempt())
 
     async def _log_in(
         self, host: str, key: str | asyncssh.SSHKeyPair, attempt: _Attempt

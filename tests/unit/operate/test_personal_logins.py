@@ -1,18 +1,16 @@
-"""Personal keys and the cached route, against a real jump host and host on this machine."""
+"""Personal keys, against a real jump host and host on this machine."""
 
-import json
 import os
-import socket
 import subprocess
-import time
 
 import asyncssh
 import pytest
 
 from azure_swarm import operate
-from azure_swarm.operate.access import early_logins
+from azure_swarm.operate import settings_files
+from azure_swarm.operate.access import personal_logins
 from azure_swarm.providers.swarm.transport import ssh_hosts
-from azure_swarm.providers.swarm.transport.hosts import CONNECT_SECONDS, HostUnreachable
+from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from azure_swarm.providers.swarm.types import keys
 from tests import waiting
 from tests.doubles import keyed_hosts, ssh_server
@@ -21,7 +19,7 @@ from tests.doubles.keyed_hosts import HOST, JUMP
 
 @pytest.fixture
 def cluster(tmp_path, monkeypatch):
-    """A cluster that lists the user's key. One command has already cached its route."""
+    """An own program's cluster that lists the user's key."""
     monkeypatch.setattr("pathlib.Path.home", lambda: tmp_path)
     monkeypatch.setenv("PULUMI_HOME", str(tmp_path / "pulumi"))
     monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
@@ -44,7 +42,7 @@ def cluster(tmp_path, monkeypatch):
             "SwarmCluster", "swarm:index:HostOperators", HOST, inputs
         )
         served.pulumi.export["deployment"]["resources"].append(entry)
-        greet(served)
+        monkeypatch.setattr(settings_files, "runs_our_program", lambda _folder: False)
         yield served
 
 
@@ -65,11 +63,9 @@ def greet(cluster):
     """Run a command on the host, and return whether the state was decrypted for that."""
     cluster.pulumi.exports.clear()
     stack = cluster.open_stack()
-    with early_logins.open_stack(stack, stack.public) as connected:
-        (host,) = connected.require_hosts()
-        assert (
-            connected.connect(lambda hosts: hosts.run(host, "echo hello")) == "hello\n"
-        )
+    connected = personal_logins.open_stack(stack, stack.public)
+    (host,) = connected.require_hosts()
+    assert connected.connect(lambda hosts: hosts.run(host, "echo hello")) == "hello\n"
     return any(cluster.pulumi.exports)
 
 
@@ -77,34 +73,19 @@ def count_logins(cluster):
     return [cluster.read_log(name).count("Accepted publickey") for name in (JUMP, HOST)]
 
 
-def find_cache(cluster):
-    (file,) = cluster.folder.glob("pulumi/**/*.route")
-    return file
-
-
-def delay_export_until_login(cluster, monkeypatch):
-    read = cluster.pulumi.read
-
-    def read_late(*arguments):
-        waiting.wait_for(lambda: count_logins(cluster) == [2, 2], 30, "the logins")
-        return read(*arguments)
-
-    monkeypatch.setattr(cluster.pulumi, "read", read_late)
-
-
-def test_the_only_login_happens_during_the_export_and_needs_no_secret(
-    cluster, monkeypatch
-):
-    delay_export_until_login(cluster, monkeypatch)
-
+def test_a_personal_key_needs_no_secret(cluster):
     assert not greet(cluster)
 
-    assert count_logins(cluster) == [2, 2]
-    assert "PRIVATE" not in find_cache(cluster).read_text()
+    assert count_logins(cluster) == [1, 1]
 
 
-def test_a_connection_that_only_the_former_ca_trusts_is_not_used(cluster, monkeypatch):
-    delay_export_until_login(cluster, monkeypatch)
+def test_a_user_without_a_listed_key_logs_in_with_the_shared_key(cluster):
+    (cluster.folder / ".ssh/own").unlink()
+
+    assert greet(cluster)
+
+
+def test_a_host_of_another_ca_is_not_trusted(cluster):
     provider = cluster.pulumi.export["deployment"]["resources"][1]
     provider["inputs"]["caPublicKey"] = keys.create_authority("new")["caPublicKey"]
 
@@ -112,34 +93,11 @@ def test_a_connection_that_only_the_former_ca_trusts_is_not_used(cluster, monkey
         greet(cluster)
 
 
-def test_a_former_jump_host_that_hangs_is_not_awaited(cluster):
-    current = find_cache(cluster).read_text()
-    with socket.create_server(("127.0.0.1", 0)) as hanging:
-        outdated = json.loads(current)
-        outdated["access"]["jump_port"] = hanging.getsockname()[1]
-        find_cache(cluster).write_text(json.dumps(outdated))
-        started = time.monotonic()
-
-        assert not greet(cluster)
-
-    assert time.monotonic() - started < CONNECT_SECONDS
-    assert find_cache(cluster).read_text() == current
-
-
-def test_a_destroyed_stack_is_reported_and_its_route_is_forgotten(cluster):
-    file = find_cache(cluster)
+def test_a_destroyed_stack_is_reported(cluster):
     cluster.pulumi.export = None
 
     with pytest.raises(operate.ToolError, match="is not deployed"):
         greet(cluster)
-
-    assert not file.exists()
-
-
-def test_a_damaged_cache_is_replaced(cluster):
-    find_cache(cluster).write_text("[]")
-
-    assert [greet(cluster), greet(cluster)] == [True, False]
 
 
 def test_the_shared_key_opens_a_host_that_does_not_have_the_personal_key(cluster):
@@ -147,7 +105,7 @@ def test_the_shared_key_opens_a_host_that_does_not_have_the_personal_key(cluster
 
     assert greet(cluster)
 
-    assert count_logins(cluster) == [2, 2]
+    assert count_logins(cluster) == [1, 1]
 
 
 @pytest.mark.usefixtures("agent")
