@@ -10,17 +10,13 @@ from typing import NoReturn
 
 import pulumi
 
-from azure_swarm import plugins, transformations
+from azure_swarm import plugins, transformations, wording
 
 _EXPLAINED = 32
 """The exit code that tells the language host that the user has read the reason.
 
 The language host then adds no message of its own.
 """
-KEPT = (
-    "Nothing is deleted until every resource succeeds. "
-    "Fix the errors above, and run the update again."
-)
 PREVENTED = "_prevents_deletes"
 """The attribute that marks a parent whose resources prevent deletes when they fail.
 
@@ -130,7 +126,7 @@ def prevent_deletes() -> None:
             # Pulumi keeps the outputs that a failed update does not set. They describe
             # the last one that succeeded.
             root.outputs.clear()
-            explain(KEPT)
+            explain(wording.NOTHING_DELETED)
 
     pulumi.run(fail_with_them)
 
@@ -157,7 +153,7 @@ def prevent_later_deletes(parent: pulumi.Resource | None) -> None:
         # provider of components, a parent has no URN until all is.
         await owner.urn.future()
         if await _has_failure(declared):
-            explain(KEPT)
+            explain(wording.NOTHING_DELETED)
 
     # Pulumi waits for every output.
     vars(owner)[PREVENTED] = pulumi.Output.from_input(fail_with_them())

@@ -15,6 +15,11 @@ from azure_swarm import hints
 
 NEW_SECRET = "gets a new secret value for "
 """Precedes the variables in the provider's note, from which a preview's summary reads them."""
+NOTHING_DELETED = (
+    "Nothing is deleted until every resource succeeds. "
+    "Fix the errors above, and run the update again."
+)
+"""The program's last error after a failed resource, which the summary of an update omits."""
 
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 # Forks of the first releases call `platform.deploy` themselves.

@@ -10,7 +10,7 @@ from typing import Any
 import pulumi
 
 import azure_swarm
-from azure_swarm import compose, failures, plugins
+from azure_swarm import compose, failures, plugins, wording
 from azure_swarm.components import inputs, last_update
 from azure_swarm.components.swarm import env_values
 from azure_swarm.providers.swarm import sdk
@@ -115,7 +115,7 @@ class Update:
         if has_failed:
             if self.written is not None:
                 await self.written.future()
-            failures.explain(failures.KEPT)
+            failures.explain(wording.NOTHING_DELETED)
         return resources
 
     def check_project(self, commit: str) -> None:

@@ -44,6 +44,15 @@ def test_the_package_itself_loads_no_other_module():
     assert done.stdout.split() == ["azure_swarm"]
 
 
+def test_up_starts_pulumi_before_it_loads_a_slow_library():
+    done = run_python(
+        "import sys, azure_swarm.cli.running, azure_swarm.cli.commands.up;"
+        "print(sys.modules.keys() & {'pulumi', 'asyncssh', 'azure'})"
+    )
+
+    assert done.stdout == "set()\n"
+
+
 def test_compose_files_are_read_without_pulumi():
     done = run_python("import sys, azure_swarm.compose; print('pulumi' in sys.modules)")
 

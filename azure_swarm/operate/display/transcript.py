@@ -7,13 +7,15 @@ import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import failures
+from azure_swarm import wording
 from azure_swarm.operate.display import plans, progress, screen, service_changes, tokens
 from azure_swarm.operate.stack import events, state
 
 _LABELS = {events.Severity.NOTE: "Note", events.Severity.WARNING: "Warning"}
 # These follow every failure, and do not name its cause.
-_GENERIC_ERRORS = re.compile(rf"(update|preview) failed$|{re.escape(failures.KEPT)}")
+_GENERIC_ERRORS = re.compile(
+    rf"(update|preview) failed$|{re.escape(wording.NOTHING_DELETED)}"
+)
 _INTERRUPTED_CODES = (-signal.SIGINT, 128 + signal.SIGINT)
 # The Docker provider logs each error with this text, and then reports the error again.
 _PROVIDER_LOG = " sdk.helper_schema: "
