@@ -1,15 +1,25 @@
 """The stack that a command works on: its settings, its state and its hosts."""
 
+import concurrent.futures
+import contextlib
 import copy
 import dataclasses
+import functools
 import importlib
 import threading
 from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar
 
-from azure_swarm import defaults, hints, operate, ssh
+from azure_swarm import defaults, hints, operate, pulumi_secrets, ssh
 from azure_swarm.operate import clouds, messages, projects, settings_files
-from azure_swarm.operate.stack import backends, clusters, events, pulumi_cli, state
+from azure_swarm.operate.stack import (
+    backends,
+    clusters,
+    events,
+    passphrase,
+    pulumi_cli,
+    state,
+)
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
@@ -19,7 +29,7 @@ SSH_MODULE = "azure_swarm.providers.swarm.transport.ssh_hosts"
 
 def connect_over_ssh(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -> Any:
     """Call `work` with SSH access to the hosts, close all connections, and return its result."""
-    # Imported here so that `up` and `url`, which never connect, start sooner.
+    # Imported here so that commands can start Pulumi first.
     from azure_swarm.providers.swarm.transport import ssh_hosts
 
     async def main() -> Any:
@@ -199,15 +209,39 @@ class Stack:
         """The exported Pulumi state of all clusters, or None if the stack does not exist."""
         if self._shows_secrets not in self._exports:
             if self._shows_secrets:
-                # Most callers that need secrets then use SSH.
-                preload(SSH_MODULE)
-                options = ("stack", "export", "--show-secrets")
-                self._exports[True] = self.pulumi.read(*options)
+                self._exports[True] = self._read_decrypted()
             elif True in self._exports:
                 self._exports[False] = state.drop_plaintext(self._exports[True])
             else:
                 self._exports[False] = self.pulumi.read("stack", "export")
         return self._exports[self._shows_secrets]
+
+    def prepare_secrets(self) -> concurrent.futures.Future[bytes] | None:
+        """Start the slow work that precedes any use of the state's secrets, in the background.
+
+        Return the state's key, or None if only Pulumi can decrypt the state.
+        """
+        key = None
+        salt = pulumi_secrets.find_salt(self.cloud.find_settings_file(self.name))
+        # Pulumi Cloud records in its audit log when Pulumi decrypts a state.
+        if salt and backends.is_self_managed(self.project):
+            # Pulumi reports a passphrase file that cannot be read.
+            with contextlib.suppress(OSError, UnicodeError):
+                if phrase := passphrase.read(self.name):
+                    key = pulumi_secrets.derive_key(phrase, salt)
+        # Most callers that need secrets then use SSH.
+        preload(SSH_MODULE)
+        return key
+
+    def _read_decrypted(self) -> Any:
+        """Export the state with its secrets. Pulumi would derive the key again for each export."""
+        if key := self.prepare_secrets():
+            export = self.pulumi.read("stack", "export")
+            decrypt = functools.partial(pulumi_secrets.decrypt, key.result())
+            # Pulumi explains a wrong passphrase, and finds the key of another secrets provider.
+            with contextlib.suppress(pulumi_secrets.DecryptionError):
+                return state.add_plaintext(export, decrypt)
+        return self.pulumi.read("stack", "export", "--show-secrets")
 
     @property
     def export(self) -> Any:

@@ -4,7 +4,6 @@ import time
 
 from azure_swarm.cli.commands import rotate_keys, ssh_config
 from azure_swarm.operate import terminal
-from azure_swarm.operate.access import openssh
 from azure_swarm.operate.azure import operator_role
 from azure_swarm.operate.branches import logins
 from azure_swarm.operate.deployment import (
@@ -59,6 +58,8 @@ def deploy(
     if code := _prepare(stack):
         return outcomes.Outcome(code)
     before = stack.public.whole_export
+    # The verdict needs the secrets after the update.
+    stack.prepare_secrets()
 
     with request.publish():
         options = targets.list_options(stack, request)
@@ -86,10 +87,7 @@ def _prepare(stack: Stack) -> int:
 
 def _renew_access(stack: Stack, report: pulumi_cli.Report) -> None:
     """Update SSH keys, registry credentials and the SSH config after a deployment."""
-    # Decrypting the state takes a second. The remaining steps rarely need its secrets
-    # unless resources changed or an SSH config is installed.
-    needs_keys = report.changes or openssh.list_installed(stack)
-    (stack if needs_keys else stack.public).reload()
+    stack.reload()
     rotate_keys.resume(stack)
     logins.renew(stack, report.changes)
     ssh_config.update(stack)

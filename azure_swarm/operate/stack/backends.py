@@ -15,6 +15,7 @@ ADVICE = (
     f"and unset {VARIABLE}."
 )
 _SHARED_SCHEMES = ("azblob", "gs", "https", "s3")
+_SELF_MANAGED_SCHEMES = ("azblob", "file", "gs", "s3")
 # Any other parameter may be a credential, or name something on one machine.
 _PUBLIC_PARAMETERS = ("awssdk", "metadata", "region", "storage_account")
 _LOOPBACK = re.compile(r"(.*\.)?localhost|127\..*|::1")
@@ -67,6 +68,11 @@ def find_url(project: projects.Project) -> str:
     """Return the URL of the backend in use; empty if the user has not chosen one."""
     url, _ = _find(project)
     return url
+
+
+def is_self_managed(project: projects.Project) -> bool:
+    """True if the state is known to be outside Pulumi Cloud."""
+    return find_url(project).partition("://")[0] in _SELF_MANAGED_SCHEMES
 
 
 def _find(project: projects.Project) -> tuple[str, str]:

@@ -12,14 +12,12 @@ import pathlib
 import re
 import sys
 
-from azure_swarm import operate
+from azure_swarm import operate, pulumi_secrets
 from azure_swarm.operate import programs, terminal
-from azure_swarm.sandbox import passphrase as salts
 
 VARIABLE = "PULUMI_CONFIG_PASSPHRASE"
 VAULT_VARIABLE = "AZURE_SWARM_VAULT"
 _FILE_VARIABLE = f"{VARIABLE}_FILE"
-_SALT = re.compile(rb"^encryptionsalt: (v1:[A-Za-z0-9+/]{11}=:[\w+/=:]+)", re.MULTILINE)
 _VAULT_ADVICE = (
     f"If that vault belongs to another project, run 'unset {VAULT_VARIABLE}', and remove "
     "the variable from your shell's profile."
@@ -94,8 +92,8 @@ def warn_of_wrong_vault(stack: str, settings: pathlib.Path) -> None:
     Pulumi's own error does not say where the passphrase is from.
     """
     source = explain_vault(stack)
-    salt = _SALT.search(settings.read_bytes()) if source and settings.exists() else None
-    if salt and not salts.fits(read(stack), salt[1].decode()):
+    salt = pulumi_secrets.find_salt(settings) if source else ""
+    if salt and not pulumi_secrets.fits(read(stack), salt):
         terminal.log(f"Warning: {settings.name} cannot be decrypted. {source}")
 
 

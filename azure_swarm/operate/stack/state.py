@@ -582,6 +582,21 @@ def conceal(value: Any) -> Any:
     return _replace_secrets(value, lambda _secret: "[secret]")
 
 
+def add_plaintext(value: Any, decrypt: Callable[[str], str]) -> Any:
+    """Return a copy of an encrypted Pulumi state, as `--show-secrets` would export it."""
+
+    def open_secret(secret: Mapping[str, str]) -> Mapping[str, str]:
+        if "ciphertext" not in secret:
+            return secret
+        text = decrypt(secret["ciphertext"])
+        if _SECRET in text:
+            # Pulumi marks a secret inside another secret, but does not encrypt it twice.
+            text = json.dumps(add_plaintext(json.loads(text), str))
+        return {_KIND: _SECRET, "plaintext": text}
+
+    return _replace_secrets(value, open_secret)
+
+
 def drop_plaintext(value: Any) -> Any:
     """Return a copy of a decrypted Pulumi state with the plaintext of every secret removed."""
     return _replace_secrets(value, lambda _secret: {_KIND: _SECRET})

@@ -132,7 +132,7 @@ def test_an_up_that_changes_nothing_decrypts_only_for_the_verdict(monkeypatch):
     pulumi = test_power.make_stack()
 
     assert commands.load("up").run(open_stack(pulumi)) == 0
-    assert pulumi.exports == [False, False, True]
+    assert pulumi.exports == [False, True]
 
 
 def test_the_public_view_of_a_state_with_secrets_has_none():
