@@ -6,6 +6,7 @@ plugin.
 """
 
 import asyncio
+import contextlib
 import http.server
 import json
 import re
@@ -299,6 +300,14 @@ class Resources:
 
 class _Handler(http.server.BaseHTTPRequestHandler):
     server: Endpoint
+    # Like Azure, keep connections open. A client loads all CA certificates for each new one.
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def handle(self) -> None:
+        """Answer requests until the client leaves. A provider exits without closing."""
+        with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
+            super().handle()
 
     def _answer(self) -> None:
         length = int(self.headers.get("Content-Length") or 0)
