@@ -151,7 +151,7 @@ async def wait_until_complete(
 
     try:
         while not await is_complete():
-            await waiter.pause(most=course.seconds_until_up or math.inf)
+            await waiter.pause(most=course.longest_pause)
     except (_Failure, waiting.DeadlineReached) as error:
         reason = error if isinstance(error, _Failure) else f"did not converge. {error}"
         explanation = await explanations.explain(client, failed, secrets)
@@ -199,6 +199,8 @@ class _Course:
         """Whether a task has ended unexpectedly since the previous poll."""
         self.seconds_until_up = 0.0
         """Seconds until the required running tasks have been up for the monitor period."""
+        self.longest_pause = math.inf
+        """Seconds after which the next poll is due, because the update may then be complete."""
         self.is_paused = False
         """Whether Swarm has paused the update and not yet resumed it."""
 
@@ -213,6 +215,10 @@ class _Course:
             service
         )
         self.seconds_until_up = max(0.0, up_at - now)
+        self.longest_pause = self.seconds_until_up or math.inf
+        is_at_last_task = result.left <= 1 and result.running and result.is_well
+        if is_at_last_task and rollout_status.get_update_state(service) == "updating":
+            self.longest_pause = min(self.longest_pause, waiting.SHORT_INTERVAL)
 
         # A task in a restart loop counts as progress only the first time it runs.
         if result.left < self._fewest_left:

@@ -10,6 +10,7 @@ from azure_swarm.providers import kit
 _T = TypeVar("_T")
 
 FIRST_INTERVAL = 0.1
+SHORT_INTERVAL = 0.25
 LONGEST_INTERVAL = 1.0
 _GROWTH = 1.25
 

@@ -495,8 +495,19 @@ class Service(kit.ResourceType):
             await postgres_files.check(client, inputs["name"], spec, login)
         disk_id = inputs.get("snapshotDiskId", inputs.get("diskId") if live else None)
         if disk_id and (starts_tasks or await _may_start_tasks(client, service)):
-            await self._precaution.take(context, disk_id)
+            async with self._precaution.cover(context, disk_id):
+                return await self._apply(context, inputs, spec, service)
+        return await self._apply(context, inputs, spec, service)
 
+    async def _apply(
+        self,
+        context: kit.Context,
+        inputs: Plain,
+        spec: Plain,
+        service: Plain | None,
+    ) -> str:
+        """Roll out a resolved spec, handle its failure, and return the service's id."""
+        client = self._client.get()
         host = await service_data.prepare(client, context, inputs, spec)
         spec = constraints.pin_copy(spec, host)
 

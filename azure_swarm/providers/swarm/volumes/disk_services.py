@@ -125,7 +125,8 @@ async def stop(
         left = _list_placed(meant, nodes)
         if not left:
             return
-        await waiter.pause(f"{len(left)} still running")
+        # Any delay in noticing the end adds to the downtime.
+        await waiter.pause(f"{len(left)} still running", most=waiting.SHORT_INTERVAL)
 
 
 def _pin_to_data(facts: copies.Facts, spec: dict[str, Any]) -> None:

@@ -6,9 +6,11 @@ snapshots that `up` takes are in the disk's own resource group, and are deleted 
 """
 
 import asyncio
+import contextlib
 import dataclasses
 import datetime
 import re
+from collections.abc import AsyncIterator
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
@@ -91,7 +93,10 @@ async def back_up(
     """Back up the disk, and prune the stack's manual backups to the newest `keep` if it is set."""
     group_id = make_backup_group(get_group(disk_id))
     await create_group(azure, group_id, disk_id)
-    return await _take(azure, disk_id, group_id, stack, keep)
+    snapshot = await _take(azure, disk_id, group_id, stack)
+    if keep is not None:
+        await _prune(azure, snapshot, stack, keep)
+    return snapshot
 
 
 async def create_group(
@@ -113,26 +118,28 @@ async def _take(
     disk_id: str,
     group_id: str,
     prefix: str,
-    keep: int | None,
 ) -> Snapshot:
-    """Take a snapshot, and prune the snapshots with this prefix to the newest `keep` if set.
-
-    Only names that end in a timestamp are pruned, so manually named snapshots are kept.
-    """
     name = f"{prefix}-{datetime.datetime.now(datetime.UTC):%Y%m%d-%H%M%S}"
     snapshot_id = f"{_make_path(group_id)}/{name}"
     taken = await managed_disk.ManagedDisk(azure, disk_id).take_snapshot(snapshot_id)
-
-    if keep is not None:
-        pattern = rf"{re.escape(prefix)}-\d{{8}}-\d+"
-        older = [
-            other
-            for other in await list_snapshots(azure, group_id)
-            if other.name != name and re.fullmatch(pattern, other.name)
-        ]
-        for snapshot in older[keep - 1 :]:
-            await managed_disk.ManagedDisk(azure, snapshot.id).delete()
     return Snapshot(name, snapshot_id, taken["properties"]["timeCreated"])
+
+
+async def _prune(
+    azure: resource_manager.ResourceManager, newest: Snapshot, prefix: str, keep: int
+) -> None:
+    """Prune the snapshots with this prefix to the newest `keep`, including a new snapshot.
+
+    Only names that end in a timestamp are pruned, so manually named snapshots are kept.
+    """
+    pattern = rf"{re.escape(prefix)}-\d{{8}}-\d+"
+    older = [
+        other
+        for other in await list_snapshots(azure, get_group(newest.id))
+        if other.name != newest.name and re.fullmatch(pattern, other.name)
+    ]
+    for snapshot in older[keep - 1 :]:
+        await managed_disk.ManagedDisk(azure, snapshot.id).delete()
 
 
 def _make_path(group_id: str) -> str:
@@ -148,29 +155,55 @@ class Precaution:
         self._tried: set[str] = set()
 
     async def take(self, context: kit.Context, disk_id: str) -> None:
-        """Take a safety snapshot of the data disk, unless this run has already tried.
+        """Take a safety snapshot as `cover` does, and wait until old snapshots are deleted."""
+        if snapshot := await self._take_once(context, disk_id):
+            await self._delete_old(context, snapshot)
 
+    @contextlib.asynccontextmanager
+    async def cover(self, context: kit.Context, disk_id: str) -> AsyncIterator[None]:
+        """Take a safety snapshot, unless this run has already tried.
+
+        Old snapshots are deleted while the `with` block runs, so that it need not wait for Azure.
         A failure causes only a warning, because the update may be a fix for production.
         """
+        snapshot = await self._take_once(context, disk_id)
+        if snapshot is None:
+            yield
+            return
+        deleting = asyncio.ensure_future(self._delete_old(context, snapshot))
+        try:
+            yield
+            # After Ctrl-C, the result of the completed block must still reach the state.
+            with contextlib.suppress(asyncio.CancelledError):
+                await deleting
+        finally:
+            # The next snapshot prunes the rest.
+            deleting.cancel()
+
+    async def _take_once(self, context: kit.Context, disk_id: str) -> Snapshot | None:
         async with self._lock:
             if disk_id in self._tried:
-                return
+                return None
             self._tried.add(disk_id)
             context.progress("taking a snapshot of the volumes")
             try:
                 snapshot = await _take(
-                    self._azure,
-                    disk_id,
-                    get_group(disk_id),
-                    _BEFORE_UP,
-                    _KEPT_BEFORE_UP,
+                    self._azure, disk_id, get_group(disk_id), _BEFORE_UP
                 )
             except kit.ResourceError as error:
                 context.warn(
                     f"The update continues without a snapshot of the volumes. {error}"
                 )
-            else:
-                context.info(
-                    f"Snapshot {snapshot.name} contains the volumes as they were before "
-                    "this update."
-                )
+                return None
+        context.info(
+            f"Snapshot {snapshot.name} contains the volumes as they were before this update."
+        )
+        return snapshot
+
+    async def _delete_old(self, context: kit.Context, newest: Snapshot) -> None:
+        try:
+            await _prune(self._azure, newest, _BEFORE_UP, _KEPT_BEFORE_UP)
+        except kit.ResourceError as error:
+            context.warn(
+                f"The snapshots of earlier updates could not be deleted. {error}"
+            )

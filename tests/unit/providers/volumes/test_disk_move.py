@@ -5,12 +5,14 @@ Azure and the hosts' files are in memory here.
 tests/sandbox/test_attached_disk.py has the same steps on real hosts.
 """
 
+import asyncio
 import copy
 import dataclasses
+from unittest import mock
 
 import pytest
 
-from azure_swarm.engine_api import disk
+from azure_swarm.engine_api import Service, disk
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
@@ -128,6 +130,7 @@ def world(monkeypatch):
         (ManagedDisk, "attach", attach),
         (ManagedDisk, "detach", detach),
         (snapshots, "_take", take_snapshot),
+        (snapshots, "_prune", mock.AsyncMock()),
         (ManagedDisk, "is_attached", is_attached),
     ):
         monkeypatch.setattr(owner, name, double)
@@ -207,6 +210,26 @@ def test_a_snapshot_is_taken_before_a_service_on_the_disk_restarts(world, store)
     world.provider.update(labelled, spec=spec)
 
     assert world.steps == ["snapshot while store@worker-0 runs"]
+
+
+def test_a_rollout_does_not_wait_for_the_deletion_of_old_snapshots(world, store):
+    async def refuse_late(*_arguments):
+        await asyncio.sleep(600)
+        (live,) = world.provider.machines.swarm.objects.list_specs()
+        world.steps.append(Service(live).image)
+        raise resource_manager.RequestRefused(409, "It is locked.")
+
+    snapshots._prune.side_effect = refuse_late
+    spec = following(make_spec(_VOLUME))
+    spec["TaskTemplate"]["ContainerSpec"]["Image"] = "store@sha256:2"
+
+    world.provider.update(store, spec=spec)
+
+    assert world.steps == ["snapshot while store@worker-0 runs", "store@sha256:2"]
+    assert world.provider.warnings == [
+        "The snapshots of earlier updates could not be deleted. "
+        "Azure Resource Manager: It is locked."
+    ]
 
 
 def test_new_credentials_need_a_snapshot_only_if_they_restart_tasks(world):
