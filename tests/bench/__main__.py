@@ -23,6 +23,7 @@ from tests.bench.figures import Result
 SCENES = {
     everyday.open_scene: {
         "one-line": everyday.measure_one_line,
+        "one-line-protected": everyday.measure_one_line_protected,
         "unchanged-up": everyday.measure_unchanged_up,
         "status": everyday.measure_status,
         "logs": everyday.measure_logs,

@@ -8,10 +8,16 @@ import json
 import pathlib
 import subprocess
 
+from tests import checkout
 from tests.bench import commands
 from tests.e2e import environment
 from tests.installed import team
+from tests.upgrade import releases
 
+REFERENCE = "0.3.0"
+"""The version that runs in turns with this checkout, because machines differ too much to compare runs."""
+WITH_REFERENCE = f"the same with version {REFERENCE}"
+_REFERENCE_COMMIT = "b2562df"
 _SPACES = ipaddress.IPv4Network("10.128.0.0/10")
 
 
@@ -30,8 +36,19 @@ class Bench:
     @functools.cached_property
     def user(self) -> team.User:
         """Somebody who has installed the wheel, and made a project for `notes`."""
-        commands.log("Installing the wheel")
-        created = team.create(self.make_folder("user"), self.prefix)
+        return self._create_user("current", checkout.ROOT)
+
+    @functools.cached_property
+    def reference_user(self) -> team.User:
+        """The same with the wheel of the reference version."""
+        source = self.make_folder("reference-checkout")
+        unpack_reference(source)
+        return self._create_user("reference", source)
+
+    def _create_user(self, name: str, source: pathlib.Path) -> team.User:
+        commands.log(f"Installing the wheel of the {name} version")
+        publish = functools.partial(team.build_wheel, source=source)
+        created = team.create(self.make_folder(name), f"{self.prefix}-{name}", publish)
         user = self.closing.enter_context(created)
         user.run("azure-swarm", "init", "--location", "swedencentral")
         user.run("azure-swarm", "setup")
@@ -42,6 +59,11 @@ class Bench:
         folder = self.folder / name
         folder.mkdir(parents=True)
         return folder
+
+
+def unpack_reference(folder: pathlib.Path) -> None:
+    """Write the files of the reference version into a folder."""
+    releases.unpack_files(_REFERENCE_COMMIT, folder)
 
 
 def find_space() -> ipaddress.IPv4Network:

@@ -389,9 +389,11 @@ def create(
     prefix: str,
     settings: Mapping[str, object],
     stack: str = "dev",
+    write_files: Callable[[pathlib.Path], None] = checkout.copy,
 ) -> Iterator[Environment]:
     """Yield an environment in a copy of the checkout, and remove everything at the end."""
-    environment = Environment(copy_checkout(folder), folder / "sandbox", prefix, stack)
+    copy = copy_checkout(folder, write_files)
+    environment = Environment(copy, folder / "sandbox", prefix, stack)
     # A killed run may have left a sandbox with this prefix.
     sweep(environment)
     try:
@@ -405,10 +407,12 @@ def create(
         sweep(environment)
 
 
-def copy_checkout(folder: pathlib.Path) -> pathlib.Path:
+def copy_checkout(
+    folder: pathlib.Path, write_files: Callable[[pathlib.Path], None] = checkout.copy
+) -> pathlib.Path:
     """Copy the checkout into a folder, with its packages, and return where it is."""
     copy = folder / "checkout"
-    checkout.copy(copy)
+    write_files(copy)
     (copy / ".venv").symlink_to(CHECKOUT / ".venv")
     return copy
 

@@ -90,12 +90,10 @@ class User:
         return self.run("git", "status", "--short", "--untracked-files").splitlines()
 
 
-def build_wheel(folder):
-    """Build the checkout's wheel in a folder, and return its path."""
+def build_wheel(folder, source=checkout.ROOT):
+    """Build a checkout's wheel in a folder, and return its path."""
     pip = (sys.executable, "-m", "pip", "--quiet")
-    subprocess.run(
-        [*pip, "wheel", "--no-deps", "-w", folder, checkout.ROOT], check=True
-    )
+    subprocess.run([*pip, "wheel", "--no-deps", "-w", folder, source], check=True)
     (wheel,) = folder.glob("*.whl")
     return wheel
 
@@ -147,9 +145,9 @@ def install(folder, tools, publish=build_wheel):
 
 
 @contextlib.contextmanager
-def create(folder, prefix):
+def create(folder, prefix, publish=build_wheel):
     """Yield a user whose repository has `notes`, and no project yet."""
-    with create_empty(folder, prefix, "notes") as user:
+    with create_empty(folder, prefix, "notes", publish) as user:
         shutil.copytree(
             pathlib.Path(__file__).with_name("notes"),
             user.repository,
