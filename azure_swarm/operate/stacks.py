@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar
 
 from azure_swarm import defaults, hints, operate, pulumi_secrets, ssh
-from azure_swarm.operate import clouds, messages, projects, settings_files
+from azure_swarm.operate import clouds, connections, messages, projects, settings_files
 from azure_swarm.operate.stack import (
     backends,
     clusters,
@@ -25,21 +25,6 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
 _T = TypeVar("_T")
 SSH_MODULE = "azure_swarm.providers.swarm.transport.ssh_hosts"
-
-
-def connect_over_ssh(access: ssh.SshAccess[str], work: Callable[[Hosts], Any]) -> Any:
-    """Call `work` with SSH access to the hosts, close all connections, and return its result."""
-    # Imported here so that commands can start Pulumi first.
-    from azure_swarm.providers.swarm.transport import ssh_hosts
-
-    async def main() -> Any:
-        hosts = ssh_hosts.SshHosts(access)
-        try:
-            return await work(hosts)
-        finally:
-            await hosts.close()
-
-    return operate.run(main())
 
 
 def preload(module: str) -> None:
@@ -63,7 +48,9 @@ class Stack:
         cluster: str = "",
         *,
         pulumi: pulumi_cli.Cli | None = None,
-        connect: Callable[[ssh.SshAccess[str], Any], Any] = connect_over_ssh,
+        connect: Callable[
+            [ssh.SshAccess[str], Any], Any
+        ] = connections.connect_over_ssh,
     ) -> None:
         self.project = project
         self.name = name
@@ -216,27 +203,26 @@ class Stack:
                 self._exports[False] = self.pulumi.read("stack", "export")
         return self._exports[self._shows_secrets]
 
-    def prepare_secrets(self) -> concurrent.futures.Future[bytes] | None:
-        """Start the slow work that precedes any use of the state's secrets, in the background.
-
-        Return the state's key, or None if only Pulumi can decrypt the state.
-        """
-        key = None
+    def derive_key(self) -> concurrent.futures.Future[bytes] | None:
+        """Derive the state's key in the background; None if only Pulumi can decrypt the state."""
         salt = pulumi_secrets.find_salt(self.cloud.find_settings_file(self.name))
         # Pulumi Cloud records in its audit log when Pulumi decrypts a state.
         if salt and backends.is_self_managed(self.project):
             # Pulumi reports a passphrase file that cannot be read.
             with contextlib.suppress(OSError, UnicodeError):
                 if phrase := passphrase.read(self.name):
-                    key = pulumi_secrets.derive_key(phrase, salt)
-        # Most callers that need secrets then use SSH.
-        preload(SSH_MODULE)
-        return key
+                    return pulumi_secrets.derive_key(phrase, salt)
+        return None
 
     def _read_decrypted(self) -> Any:
         """Export the state with its secrets. Pulumi would derive the key again for each export."""
-        if key := self.prepare_secrets():
+        key = self.derive_key()
+        # Most callers that need secrets then use SSH.
+        preload(SSH_MODULE)
+        if key:
             export = self.pulumi.read("stack", "export")
+            # Two threads must not import `cryptography`, whose modules import each other.
+            importlib.import_module(SSH_MODULE)
             decrypt = functools.partial(pulumi_secrets.decrypt, key.result())
             # Pulumi explains a wrong passphrase, and finds the key of another secrets provider.
             with contextlib.suppress(pulumi_secrets.DecryptionError):

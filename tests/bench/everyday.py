@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping
 from unittest import mock
 
 from azure_swarm.engine_api.disk import FOLDER
-from azure_swarm.operate import clouds, projects, stacks
+from azure_swarm.operate import clouds, connections, projects
 from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.transport import waiting as deadlines
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
@@ -75,6 +75,9 @@ def _measure_releases(scene: Scene, name: str, what: str) -> list[Result]:
     commands.log(f"Measuring: {name}, by hand and with up")
     ups = collections.defaultdict(list)
     by_hand = []
+    # The first release builds the base layers, and the hosts pull them.
+    for notes in scene.take_turns(1):
+        notes.time_release(notes.release_by_hand)
     for notes in scene.take_turns(scene.runs):
         by_hand.append(notes.time_release(notes.release_by_hand))
         ups[notes].append(notes.time_release(notes.run_up))
@@ -255,6 +258,6 @@ def _prepare_reattachment(notes: Notes) -> Callable[[], None]:
 
     def run() -> None:
         with mock.patch.dict(os.environ, notes.user.variables):
-            stacks.connect_over_ssh(state.find_access(export), reattach)
+            connections.connect_over_ssh(state.find_access(export), reattach)
 
     return run

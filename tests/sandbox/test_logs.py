@@ -16,7 +16,7 @@ from azure_swarm import boot, ssh
 from azure_swarm.boot import container_logs, upkeep
 from azure_swarm.cli.commands import logs
 from azure_swarm.components.swarm import log_retention
-from azure_swarm.operate import stacks
+from azure_swarm.operate import connections
 from azure_swarm.operate.logs import host_logs
 from tests import checkout
 from tests.doubles import host_keys
@@ -120,7 +120,7 @@ def open_host(host, others=None):
     ]
     return open_stack(
         test_inspection.make_deployed(resources=[*nodes, PROVIDER]),
-        connect=lambda _access, work: stacks.connect_over_ssh(access, work),
+        connect=lambda _access, work: connections.connect_over_ssh(access, work),
     )
 
 

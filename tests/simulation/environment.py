@@ -15,7 +15,7 @@ from unittest import mock
 
 from azure_swarm import operate
 from azure_swarm.cli.commands import down, refresh, up, wake
-from azure_swarm.operate import clouds, settings_files, stacks
+from azure_swarm.operate import clouds, connections, settings_files
 from azure_swarm.operate.deployment import repairs, runs
 from azure_swarm.operate.health import deployed
 from azure_swarm.operate.hosts import power
@@ -97,7 +97,7 @@ class Environment:
     def _run(self, name: str, command: Callable[..., int]) -> int:
         """Run a command, and return its exit code."""
         code = KILLED
-        stack = open_stack(self.pulumi, connect=stacks.connect_over_ssh)
+        stack = open_stack(self.pulumi, connect=connections.connect_over_ssh)
         self.world.begin(self.kill_at)
         with tempfile.TemporaryFile("w+") as output:
             with (

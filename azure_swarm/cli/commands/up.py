@@ -3,7 +3,7 @@
 import time
 
 from azure_swarm.cli.commands import rotate_keys, ssh_config
-from azure_swarm.operate import terminal
+from azure_swarm.operate import connections, terminal
 from azure_swarm.operate.azure import operator_role
 from azure_swarm.operate.branches import logins
 from azure_swarm.operate.deployment import (
@@ -59,7 +59,7 @@ def deploy(
         return outcomes.Outcome(code)
     before = stack.public.whole_export
     # The verdict needs the secrets after the update.
-    stack.prepare_secrets()
+    stack.derive_key()
 
     with request.publish():
         options = targets.list_options(stack, request)
@@ -71,7 +71,8 @@ def deploy(
         return outcomes.Outcome(report.code, report.changes)
 
     _renew_access(stack, report)
-    return outcomes.show_success(stack, runner, report, before, started)
+    with connections.share():
+        return outcomes.show_success(stack, runner, report, before, started)
 
 
 def _prepare(stack: Stack) -> int:

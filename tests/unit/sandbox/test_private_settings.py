@@ -1,17 +1,18 @@
 """Secrets and digests stay in their cloud. tests/setup/test_two_clouds.py runs Pulumi."""
 
 import base64
-import hashlib
+import concurrent.futures
 
 import pytest
 import yaml
 from cryptography.hazmat.primitives.ciphers import aead
 
+from azure_swarm import pulumi_secrets
 from azure_swarm.operate import clouds, environments, projects, stacks
 from azure_swarm.sandbox import home, wrapper
 
 NAME = "Pulumi.prod.yaml"
-SALT = "v1:c2FsdA==:v1:a:b"
+SALT = "v1:c2FsdHNhbHQ=:v1:a:b"
 AZURES = {"secure": "v1:AAAAAAAAAAAAAAAA:YXp1cmU="}
 OURS = {"secure": "v1:b:c"}
 FILE = f"""\
@@ -64,7 +65,9 @@ def sandbox(tmp_path, monkeypatch):
     monkeypatch.setenv("SANDBOX_PULUMI", str(tmp_path / "pulumi"))
     monkeypatch.setenv("PULUMI_BACKEND_URL", f"file://{tmp_path}/home/state")
     # The real derivation is slow by design.
-    monkeypatch.setattr(hashlib, "pbkdf2_hmac", lambda *_, **_options: bytes(32))
+    key = concurrent.futures.Future()
+    key.set_result(bytes(32))
+    monkeypatch.setattr(pulumi_secrets, "derive_key", lambda *_: key)
     (tmp_path / "home").mkdir()
     (tmp_path / "home/passphrase").write_text("ours\n")
     (tmp_path / "notes").mkdir()
