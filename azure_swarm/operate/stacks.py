@@ -61,6 +61,7 @@ class Stack:
         self._shows_secrets = True
         # Cached state exports, keyed by whether their secrets are decrypted.
         self._exports: dict[bool, Any] = {}
+        self._is_decrypted_by_pulumi = threading.Event()
 
     @property
     def hints(self) -> hints.Hints:
@@ -216,7 +217,7 @@ class Stack:
 
     def _read_decrypted(self) -> Any:
         """Export the state with its secrets. Pulumi would derive the key again for each export."""
-        key = self.derive_key()
+        key = None if self._is_decrypted_by_pulumi.is_set() else self.derive_key()
         # Most callers that need secrets then use SSH.
         preload(SSH_MODULE)
         if key:
@@ -227,6 +228,8 @@ class Stack:
             # Pulumi explains a wrong passphrase, and finds the key of another secrets provider.
             with contextlib.suppress(pulumi_secrets.DecryptionError):
                 return state.add_plaintext(export, decrypt)
+        # Pulumi formats its export differently, which `require_unchanged` would take for a change.
+        self._is_decrypted_by_pulumi.set()
         return self.pulumi.read("stack", "export", "--show-secrets")
 
     @property

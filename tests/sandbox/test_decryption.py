@@ -82,6 +82,17 @@ def test_the_state_equals_pulumis_export_and_can_be_imported_again(stack):
     assert parse_plaintexts(root["outputs"]) == parse_plaintexts(_OUTPUTS)
 
 
+def test_a_typed_passphrase_does_not_look_like_a_change_of_the_state(
+    stack, monkeypatch
+):
+    typed = os.environ.pop(passphrase.VARIABLE)
+    monkeypatch.setattr("getpass.getpass", lambda _prompt: typed)
+    monkeypatch.setattr("sys.stderr.isatty", lambda: True)
+    before = stack.load()
+
+    assert stack.reload() == before
+
+
 def test_pulumi_reports_a_wrong_passphrase(stack):
     os.environ[passphrase.VARIABLE] = "a typo"
 
