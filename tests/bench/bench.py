@@ -62,8 +62,14 @@ class Bench:
 
 
 def unpack_reference(folder: pathlib.Path) -> None:
-    """Write the files of the reference version into a folder."""
+    """Write the files of the reference version into a folder.
+
+    Its emulator is made to keep connections open, so that no gain counts that Azure would not have.
+    """
     releases.unpack_files(_REFERENCE_COMMIT, folder)
+    with (folder / "azure_swarm/sandbox/endpoint.py").open("a") as endpoint:
+        endpoint.write('_Handler.protocol_version = "HTTP/1.1"\n')
+        endpoint.write("_Handler.disable_nagle_algorithm = True\n")
 
 
 def find_space() -> ipaddress.IPv4Network:
