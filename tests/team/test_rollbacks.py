@@ -434,7 +434,7 @@ def test_the_data_disk_gets_a_snapshot_before_its_service_restarts(
     async def take(_self, _context, _disk_id):
         taken.append(fast_lab.running())
 
-    monkeypatch.setattr(snapshots.Precaution, "take", take)
+    monkeypatch.setattr(snapshots.Precaution, "_take_once", take)
     ada.must("rollback --yes")
 
     assert [*taken, fast_lab.running()] == [{"web": "v2"}, {"web": "v1"}]

@@ -15,7 +15,6 @@ from azure_swarm.operate.deployment import (
     updates,
 )
 from azure_swarm.operate.display import runners
-from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import requests
 
@@ -70,7 +69,10 @@ def deploy(
         failed_updates.show(stack, runner, report, request)
         return outcomes.Outcome(report.code, report.changes)
 
-    _renew_access(stack, report)
+    stack.reload()
+    rotate_keys.resume(stack)
+    logins.renew(stack, report.changes)
+    ssh_config.update(stack)
     with connections.share():
         return outcomes.show_success(stack, runner, report, before, started)
 
@@ -84,11 +86,3 @@ def _prepare(stack: Stack) -> int:
     outcomes.show_upgrade_hints(stack)
     updates.check_prerequisites(stack)
     return updates.prepare_state(stack)
-
-
-def _renew_access(stack: Stack, report: pulumi_cli.Report) -> None:
-    """Update SSH keys, registry credentials and the SSH config after a deployment."""
-    stack.reload()
-    rotate_keys.resume(stack)
-    logins.renew(stack, report.changes)
-    ssh_config.update(stack)

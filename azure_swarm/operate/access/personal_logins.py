@@ -2,7 +2,7 @@
 
 import contextlib
 import dataclasses
-from collections.abc import Awaitable, Callable, Collection
+from collections.abc import Awaitable, Callable
 from typing import Any
 
 from azure_swarm import operate, ssh
@@ -26,15 +26,15 @@ def open_stack(stack: Stack, view: Stack) -> Stack:
         stack.load()
     listed = state.list_operator_keys(stack.public.export)
     access = _find_public_access(stack) if listed else None
-    if access is None or not operate.run(_has_key(listed)):
+    if access is None:
         return stack
 
     async def connect(work: Callable[[Hosts], Awaitable[Any]]) -> Any:
+        # Importing the SSH library must not delay Pulumi's export.
         from azure_swarm.operate.access import personal_keys
         from azure_swarm.providers.swarm.transport import ssh_hosts
 
         async with contextlib.AsyncExitStack() as closing:
-            # An SSH agent's key works only in the event loop that has connected to the agent.
             if key := await personal_keys.find(listed, closing):
                 login = ssh_hosts.PersonalLogin(
                     key, lambda: stack.access.operator_private_key
@@ -63,11 +63,3 @@ def _find_public_access(stack: Stack) -> ssh.SshAccess[str] | None:
     access = dataclasses.replace(access, operator_private_key="")
     fields = dataclasses.asdict(access)
     return access if state.conceal(fields) == fields else None
-
-
-async def _has_key(listed: Collection[str]) -> bool:
-    # Importing the SSH library must not delay Pulumi's export.
-    from azure_swarm.operate.access import personal_keys
-
-    async with contextlib.AsyncExitStack() as closing:
-        return await personal_keys.find(listed, closing) is not None
