@@ -80,8 +80,8 @@ def test_a_change_is_built_once_and_goes_to_prod_and_back(stacks):
 
     assert "Data, mounts and secret values are not rolled back" in output
     assert [read_version(test), read_version(prod)] == ["two", "one"]
-    # Each preview reads the outputs of the other stack.
-    assert list(prod.changes()) == ["images-from"]
+    # After a promotion, a preview no longer reads the other stack.
+    assert list(prod.changes()) == []
     assert "runs release 1 already" in prod.make("rollback")
     prod.make("up")
     assert read_version(prod) == "one"
