@@ -28,3 +28,11 @@ def test_a_pipe_receives_whole_lines(capsys):
     terminal.log(sentence)
 
     assert capsys.readouterr() == (f"{sentence}\n", f"{sentence}\n")
+
+
+def test_the_sentence_after_a_command_is_wrapped_although_it_has_quotes():
+    text = "Run 'make logs'. Services run until 'branch down'."
+
+    wrapped = terminal.wrap(text, 26)
+
+    assert wrapped == "Run 'make logs'. Services\nrun until 'branch down'."
