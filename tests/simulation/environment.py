@@ -140,6 +140,8 @@ def _replace_outside(pulumi: model.Model) -> Iterator[None]:
             clouds.Sandbox, list_stopped=switch.list_stopped, start=switch.start
         ),
         mock.patch.object(operate, "run", virtual_time.run),
+        # Its event loop would run in real time.
+        mock.patch.object(connections, "share", contextlib.nullcontext),
         mock.patch.object(settings_files, "_read_map", _read_settings),
         mock.patch.dict(os.environ, variables, clear=True),
     ):

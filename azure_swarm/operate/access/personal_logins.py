@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import importlib
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -22,6 +23,8 @@ def open_stack(stack: Stack, view: Stack) -> Stack:
     if view is not stack and _may_have_operators(stack):
         stacks.preload(stacks.SSH_MODULE)
         view.load()
+        # Finish that import before a decryption imports the same libraries.
+        importlib.import_module(stacks.SSH_MODULE)
     else:
         stack.load()
     listed = state.list_operator_keys(stack.public.export)
