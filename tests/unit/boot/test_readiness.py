@@ -134,7 +134,8 @@ def test_a_closed_port_is_not_ready(readiness):
         port = listener.getsockname()[1]
 
     assert get_status(f"{readiness[1]}/ready/{port}") == 503
-    assert get_status(f"{readiness[1]}/ready/99999") == 503
+    # Bash takes a port modulo 65536, so a larger number may reach another test's server.
+    assert get_status(f"{readiness[1]}/ready/65536") == 503
 
 
 class _Hiccup:
