@@ -11,7 +11,7 @@ from azure_swarm.sandbox import store, topology
 from tests import manual
 from tests.doubles import memory_volumes
 from tests.team import lab as labs
-from tests.team import notes, outages, runbooks
+from tests.team import notes, one_source, outages, runbooks
 from tests.team.model import kills
 
 SERVICES = {"web": labs.WEB, "db": notes.DATABASE}
@@ -123,6 +123,37 @@ def test_a_repair_keeps_the_hosts_that_were_added_after_the_release(deploy):
 
     assert team.bob.git("rev-parse", runbook.values["COMMIT"]) == commit
     assert team.hosts.find_record("worker-1")
+
+
+@pytest.mark.parametrize(
+    ("failing", "verdict"), [("work", "Serving, but"), ("migrate", "Healthy.")]
+)
+def test_a_repair_after_a_failed_update_runs_no_old_migration(
+    fast_lab, monkeypatch, failing, verdict
+):
+    team = one_source.Team(fast_lab)
+    team.ada.set("dev", workers="1")
+    team.release("v1")
+    team.commit("v2")
+    fast_lab.fails = lambda container: (
+        container.get("Args") == [failing]
+        and fast_lab.describe(container["Image"]) == "v2"
+    )
+    assert team.ada.run("up --yes").code
+    team.commit("v3")
+    outages.Outages(fast_lab, monkeypatch).delete("worker-0")
+
+    runbook = runbooks.Runbook("A VM was deleted", team.ada)
+    runbook.skip(2)
+    if failing == "migrate":
+        team.ada.must("rollback --yes")
+    runbook.follow(through=4)
+    assert runbook.result.stdout.startswith(verdict)
+    team.ada.git("checkout", "main")
+    team.ada.must("up --yes")
+
+    assert team.ada.must("doctor").stdout.startswith("Healthy.")
+    assert team.migrations == ["v1", "v2", "v3"]
 
 
 @pytest.mark.parametrize(("managers", "others"), [("1", []), long("3", ["manager-0"])])

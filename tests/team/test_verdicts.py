@@ -183,14 +183,14 @@ def read_dashboard(checkout):
     return "{headline}. {release}.".format(**shown["verdict"])
 
 
-def follow(story, text):
+def follow(story, text, options=""):
     """Do what the advice in the output of `status` says."""
     advice = text.partition("\n\n")[0]
     if "Fix " in advice:
         story.team.commit("fixed")
     commands = re.findall(r"first run '(.*?)'", advice)
     for line in re.findall(r"^> (.*)", advice, re.MULTILINE):
-        commands += line.split(" && ")
+        commands += f"{line} {options}".split(" && ")
     for command in commands:
         story.ada.must(command.removeprefix("azure-swarm ") + " --yes", cloud=None)
 
@@ -276,6 +276,28 @@ def test_a_site_that_is_down_comes_before_another_problem(fast_lab):
         "Down: service notes_web runs 0 of 1 task (and 1 more problem)."
     )
     assert (recovery.code, recovery.last) == (1, status.splitlines()[0])
+
+
+@pytest.mark.parametrize("is_killed", [True, False])
+def test_the_advice_for_an_update_that_kept_the_images_releases_no_code(
+    fast_lab, is_killed
+):
+    story = Story(fast_lab, 1)
+    story.team.commit("unreleased")
+    story.team.edit("worker", command=["rest"])
+    fast_lab.fails = lambda container: (
+        not is_killed and container.get("Args") == ["rest"]
+    )
+    with kills.Kill(lambda: is_killed and "'rest'" in repr(fast_lab.specs())):
+        story.ada.run("up --keep-images --yes")
+    fast_lab.fails = lambda _container: False
+
+    advice = story.ada.run("status").stdout
+    assert ("add its options" if is_killed else "with the same options") in advice
+    follow(story, advice, "--keep-images")
+
+    assert story.ada.must("status").stdout.startswith("Healthy.")
+    assert (story.team.serving(), story.team.migrations) == ({"v1"}, ["v1"])
 
 
 def test_a_failed_first_release_is_not_serving(fast_lab):
