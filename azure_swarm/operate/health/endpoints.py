@@ -37,16 +37,17 @@ _REQUEST = (
 class Answer:
     """The result of a probe.
 
-    `text` is an HTTP status, the time it took to connect, or the reason for a failure.
+    `detail` is an HTTP status, the time it took to connect, or the reason for a failure.
     """
 
-    text: str
+    detail: str
     succeeded: bool
+    responded: bool = True
 
     @property
-    def reason(self) -> str:
-        """The text for a sentence that already says that the URL does not respond."""
-        return self.text.removeprefix("no answer: ")
+    def text(self) -> str:
+        """The result as tables and JSON show it."""
+        return self.detail if self.responded else f"no answer: {self.detail}"
 
 
 async def probe(url: str, seconds: float = TIMEOUT_SECONDS, name: str = "") -> Answer:
@@ -75,11 +76,10 @@ async def probe(url: str, seconds: float = TIMEOUT_SECONDS, name: str = "") -> A
                 else:
                     answer = connection.interpret(data, time.monotonic() - started)
     except OSError as error:
-        return Answer(f"no answer: {describe(error)}", False)
+        return Answer(describe(error), False, responded=False)
 
-    if answer is None:
-        return Answer("no answer: the connection was closed without a response", False)
-    return answer
+    closed = "the connection was closed without a response"
+    return answer or Answer(closed, False, responded=False)
 
 
 async def probe_all(urls: Mapping[str, str], seconds: float = 0) -> dict[str, Answer]:
@@ -300,9 +300,9 @@ def _probe_through_proxy(url: str, seconds: float, name: str) -> Answer:
     except urllib.error.HTTPError as error:
         status = f"{error.code} {error.reason}"
     except urllib.error.URLError as error:
-        return Answer(f"no answer: {error.reason}", False)
+        return Answer(str(error.reason), False, responded=False)
     except (OSError, http.client.HTTPException) as error:
-        return Answer(f"no answer: {describe(error)}", False)
+        return Answer(describe(error), False, responded=False)
     return _interpret_status(status, time.monotonic() - started)
 
 

@@ -128,7 +128,7 @@ def check_answers(observation: Observation) -> list[Finding]:
     """Report the URLs of published ports whose probe failed."""
     return [
         Finding(
-            f"{observation.urls[name]} ({name}) does not respond: {answer.reason}.",
+            f"{observation.urls[name]} ({name}) does not respond: {answer.detail}.",
             "The load balancer uses only hosts whose readiness probe reports 'ready'.",
             observation.commands.make("logs", SERVICE=name.partition(":")[0]),
             about=[causes.url(name), causes.health(name.partition(":")[0])],

@@ -306,9 +306,9 @@ def check_sites(observation: Observation) -> list[Finding]:
         answer = survey.answers[site.url]
         if not answer.succeeded:
             about = [causes.health(site.service)]
-            what = f"{site.url} ({site.service}) does not respond: {answer.reason}."
+            what = f"{site.url} ({site.service}) does not respond: {answer.detail}."
             command = observation.commands.make("logs", SERVICE=site.service)
-            if answer.text.startswith("500"):
+            if answer.detail.startswith("500"):
                 what = f"{site.url} ({site.service}) responds with {answer.text}."
                 findings.append(Finding(what, application_error, command, about=about))
             else:

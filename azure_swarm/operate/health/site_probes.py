@@ -192,7 +192,7 @@ async def ask_proxies(survey: Survey) -> Survey:
     # `endpoints.probe` accepts a port without TLS, but these sites must fail on a TLS error.
     for site in certified:
         if reason := tls_errors.get(site.name):
-            answers[site.url] = endpoints.Answer(f"no answer: {reason}", False)
+            answers[site.url] = endpoints.Answer(reason, False, responded=False)
 
     return dataclasses.replace(
         survey,

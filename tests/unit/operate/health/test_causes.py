@@ -25,7 +25,7 @@ from tests.doubles.fake_pulumi import open_stack
 from tests.unit.operate import samples
 from tests.unit.operate.health import test_inspection
 
-_NO_ANSWER = endpoints.Answer("no answer: timed out", False)
+_NO_ANSWER = endpoints.Answer("timed out", False, responded=False)
 _ROLES = {"manager-0": "manager", "worker-0": "worker", "worker-1": "worker"}
 
 

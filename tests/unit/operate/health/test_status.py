@@ -34,7 +34,7 @@ NODES = [
     {"name": "worker-0", "role": "worker", "privateIp": "10.80.1.6", "zone": ""},
 ]
 GOOD = endpoints.Answer("200 in 3 ms", True)
-BAD = endpoints.Answer("no answer: timed out", False)
+BAD = endpoints.Answer("timed out", False, responded=False)
 
 
 def test_changes_name_hosts_and_services_and_count_the_rest():
