@@ -60,6 +60,20 @@ def test_thirty_new_services_ask_for_their_tasks_together(provider, polls):
     assert len(polls) <= _count_rounds(polls) + 0.1
 
 
+def test_the_last_task_of_a_rollout_is_polled_in_every_round(provider, polls):
+    spec = _SPEC | {
+        "Mode": {"Replicated": {"Replicas": 1}},
+        "UpdateConfig": {"Order": "start-first"},
+    }
+    service = provider.create("Service", {"name": "web", "spec": spec})
+    template = {"ContainerSpec": {"Image": "web@sha256:2"}}
+    provider.swarm.objects.stopping_seconds = 20
+
+    provider.update(service, spec=spec | {"TaskTemplate": template})
+
+    assert polls[-5] - polls[-6] == pytest.approx(rounds.SECONDS, abs=0.05)
+
+
 def test_thirty_deleted_services_ask_for_their_tasks_together(provider, polls):
     created = _create_all(provider, 30)
     provider.swarm.objects.stopping_seconds = 8

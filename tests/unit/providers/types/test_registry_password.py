@@ -2,7 +2,9 @@
 
 import asyncio
 import contextlib
+import http.client
 import os
+import ssl
 import urllib.parse
 
 import pytest
@@ -403,3 +405,19 @@ def test_new_rules_of_a_firewall_are_waited_for(monkeypatch):
 
     assert firewall.requests == 3
     assert kept == {key: state[key] for key in ("value", "name", "creationTime")}
+
+
+def test_the_emulator_keeps_a_connection_open_as_azure_does(cloud):
+    def request_twice():
+        trust = ssl.create_default_context(cafile=os.environ["REQUESTS_CA_BUNDLE"])
+        connection = http.client.HTTPSConnection(
+            *cloud.place.arm_address, context=trust
+        )
+        with contextlib.closing(connection):
+            for _ in range(2):
+                connection.request("GET", "/metadata/endpoints")
+                response = connection.getresponse()
+                assert b"resourceManager" in response.read()
+                assert not response.will_close
+
+    cloud.run(lambda _type, _server: asyncio.to_thread(request_twice))

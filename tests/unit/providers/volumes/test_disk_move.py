@@ -17,7 +17,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
-from tests.doubles import memory_tasks, swarm_provider
+from tests.doubles import memory_tasks, swarm_provider, virtual_time
 
 _VOLUME = {"Type": "volume", "Source": "shop_data", "Target": "/data"}
 _OTHER = {"Type": "volume", "Source": "blog_data", "Target": "/data"}
@@ -230,6 +230,33 @@ def test_a_rollout_does_not_wait_for_the_deletion_of_old_snapshots(world, store)
         "The snapshots of earlier updates could not be deleted. "
         "Azure Resource Manager: It is locked."
     ]
+
+
+def test_ctrl_c_during_the_deletion_of_old_snapshots_keeps_the_result(world):
+    async def delete_slowly(*_arguments):
+        await asyncio.sleep(600)
+
+    async def interrupt():
+        asyncio.get_running_loop().call_later(1, asyncio.current_task().cancel)
+        async with snapshots.Precaution(None).cover(world.provider.context(), "/disk"):
+            return "rolled out"
+
+    snapshots._prune.side_effect = delete_slowly
+    started = virtual_time.get_time()
+
+    assert virtual_time.run(interrupt()) == "rolled out"
+    assert virtual_time.get_time() - started == pytest.approx(1)
+
+
+def test_a_move_continues_soon_after_a_slow_service_has_stopped(world, store):
+    delays = []
+    for seconds, host in ((20, "worker-1"), (20.3, "worker-0"), (20.6, "worker-1")):
+        world.provider.swarm.objects.stopping_seconds = seconds
+        started = virtual_time.get_time()
+        world.bring(host)
+        delays.append(virtual_time.get_time() - started - seconds)
+
+    assert max(delays) - min(delays) < 0.3
 
 
 def test_new_credentials_need_a_snapshot_only_if_they_restart_tasks(world):
