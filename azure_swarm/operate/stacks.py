@@ -27,9 +27,11 @@ _T = TypeVar("_T")
 SSH_MODULE = "azure_swarm.providers.swarm.transport.ssh_hosts"
 
 
-def preload(module: str) -> None:
+def preload(module: str) -> threading.Thread:
     """Import a module in the background, while this thread waits for Pulumi."""
-    threading.Thread(target=importlib.import_module, args=[module]).start()
+    thread = threading.Thread(target=importlib.import_module, args=[module])
+    thread.start()
+    return thread
 
 
 class Stack:
@@ -219,11 +221,11 @@ class Stack:
         """Export the state with its secrets. Pulumi would derive the key again for each export."""
         key = None if self._is_decrypted_by_pulumi.is_set() else self.derive_key()
         # Most callers that need secrets then use SSH.
-        preload(SSH_MODULE)
+        importing = preload(SSH_MODULE)
         if key:
             export = self.pulumi.read("stack", "export")
             # Two threads must not import `cryptography`, whose modules import each other.
-            importlib.import_module(SSH_MODULE)
+            importing.join()
             decrypt = functools.partial(pulumi_secrets.decrypt, key.result())
             # Pulumi explains a wrong passphrase, and finds the key of another secrets provider.
             with contextlib.suppress(pulumi_secrets.DecryptionError):

@@ -2,7 +2,6 @@
 
 import contextlib
 import dataclasses
-import importlib
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -21,10 +20,10 @@ def open_stack(stack: Stack, view: Stack) -> Stack:
     """
     # Without a personal key, one decrypted export serves both purposes.
     if view is not stack and _may_have_operators(stack):
-        stacks.preload(stacks.SSH_MODULE)
+        importing = stacks.preload(stacks.SSH_MODULE)
         view.load()
         # Finish that import before a decryption imports the same libraries.
-        importlib.import_module(stacks.SSH_MODULE)
+        importing.join()
     else:
         stack.load()
     listed = state.list_operator_keys(stack.public.export)
