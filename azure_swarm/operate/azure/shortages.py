@@ -96,6 +96,11 @@ def suggest_sizes(stack: Stack, errors: Sequence[pulumi_cli.Error]) -> Iterator[
             problem = _describe(machine, location, shortages[machine.name])
             advice = _advise(machine.name, choices.get(machine.name), stack.hints)
             yield f"{problem} {advice}"
+        if loaded.plan.in_sets:
+            yield (
+                "An availability set with running hosts accepts only the sizes that 'az vm "
+                "availability-set list-sizes' shows. Check that list before you change a size."
+            )
 
 
 def find_shortages(errors: Iterable[pulumi_cli.Error]) -> dict[str, str]:

@@ -165,6 +165,18 @@ def test_the_size_after_the_failed_one_is_suggested(
     assert list(shortages.suggest_sizes(prod, [error])) == [suggestion]
 
 
+def test_the_advice_names_the_limit_of_an_availability_set(monkeypatch):
+    settings = environments.load_settings("dev", availabilitySets=True)
+    monkeypatch.setattr(
+        "azure_swarm.operate.environments.load_settings", lambda *_: settings
+    )
+    error = pulumi_cli.Error(f"{HOST_URN}worker-0-0a1b2c", 'Code="AllocationFailed"')
+
+    _suggestion, limit = shortages.suggest_sizes(STACK, [error])
+
+    assert "az vm availability-set list-sizes" in limit
+
+
 def test_no_size_is_suggested_twice():
     suggested = ["Standard_B2als_v2"]
     while size := sizes.find_alternative(suggested[-1]):
