@@ -432,6 +432,8 @@ class BackupSchedule(base.Resource):
     """The Backup vault's Azure resource id."""
     since: pulumi.Output[str]
     """The time when the current schedule took effect, in ISO 8601 format."""
+    lost_disk: pulumi.Output[bool]
+    """Whether a refresh has found the disk deleted, and with it a role of the vault."""
 
     def __init__(self, name: str, args: BackupScheduleArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)

@@ -189,6 +189,22 @@ def test_backups_outlive_the_environment_and_a_new_one_goes_on(
     assert list_backups(make_stack(), capsys) == [(newer, True), (name, True)]
 
 
+def test_backups_go_on_after_the_disk_was_deleted_outside_pulumi(
+    nightly, sandbox, instances, store, capsys
+):
+    group = store.find(test_backups._GROUP)
+    disk = store.find(test_backups._DISK)
+    sandbox.delete("ResourceGroup", group.id)
+
+    refreshed = ask(lambda azure: BackupSchedule(azure).read(CONTEXT, "id", nightly))
+    store.put(group)
+    store.put(disk)
+
+    assert find_drift(refreshed.state)
+    assert not find_drift(_NIGHTLY | update(refreshed.state))
+    assert take_next(instances, capsys)
+
+
 def test_new_roles_are_waited_for(sandbox, instances, monkeypatch):
     monkeypatch.setattr(model, "ROLE_SECONDS", 300)
     lines = []

@@ -12,7 +12,7 @@ from azure_swarm.arm import disk_backup
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.transport import resource_manager
-from azure_swarm.providers.swarm.volumes import backup_vault
+from azure_swarm.providers.swarm.volumes import backup_vault, managed_disk
 
 _DRIFT_SECONDS = 20
 
@@ -52,6 +52,10 @@ class BackupSchedule(kit.ResourceType):
             "string",
             "The time when the current schedule took effect, in ISO 8601 format.",
         ),
+        "lostDisk": kit.Property(
+            "boolean",
+            "Whether a refresh has found the disk deleted, and with it a role of the vault.",
+        ),
     }
 
     def __init__(self, azure: resource_manager.ResourceManager) -> None:
@@ -67,7 +71,9 @@ class BackupSchedule(kit.ResourceType):
         state: Plain,
         inputs: Plain,
     ) -> dict[str, values.Change]:
-        """Return a change if the schedule has stopped or failed on Azure."""
+        """Return a change if the schedule has stopped or failed on Azure, or has lost a role."""
+        if state.get("lostDisk"):
+            return values.changed_paths("", state["schedule"], "schedule")
         try:
             async with asyncio.timeout(_DRIFT_SECONDS):
                 found = await self._open(state).find_state()
@@ -83,7 +89,7 @@ class BackupSchedule(kit.ResourceType):
         schedule = disk_backup.read_schedule(inputs["schedule"])
         await vault.start(context, schedule, inputs["keepDays"])
         since = datetime.datetime.now(datetime.UTC).isoformat()
-        outputs = {"vaultId": vault.id, "since": since}
+        outputs = {"vaultId": vault.id, "since": since, "lostDisk": False}
         return kit.CreateResult(vault.instance_id, outputs)
 
     async def update(
@@ -100,7 +106,7 @@ class BackupSchedule(kit.ResourceType):
         """
         created = await self.create(context, inputs)
         if inputs["schedule"] == state["schedule"]:
-            return self.predict_update(state, inputs)
+            return created.outputs | {"since": state["since"]}
         return created.outputs
 
     async def read(
@@ -112,6 +118,9 @@ class BackupSchedule(kit.ResourceType):
         """Return the state, or None if Azure has no backup instance."""
         if not state or not await self._open(state).find_state():
             return None
+        # A new disk gets the same id. The resource stays, so that `down` still stops the expiry.
+        if await managed_disk.ManagedDisk(self._azure, state["diskId"]).is_deleted():
+            state = state | {"lostDisk": True}
         return kit.ReadResult(resource_id, state, self.pick_inputs(state))
 
     async def delete(
