@@ -9,40 +9,7 @@ import importlib
 import types
 
 from azure_swarm.cli import declarations
-from azure_swarm.cli.schema import (
-    CMD,
-    HOST,
-    IMAGE_OPTIONS,
-    JSON,
-    PLAN,
-    SERVICE,
-    STACK,
-    Command,
-    Option,
-    Repeated,
-    Scope,
-    Subject,
-    Switch,
-)
-
-__all__ = [
-    "CMD",
-    "HOST",
-    "IMAGE_OPTIONS",
-    "JSON",
-    "PLAN",
-    "SERVICE",
-    "STACK",
-    "Command",
-    "Option",
-    "Repeated",
-    "Scope",
-    "Subject",
-    "Switch",
-    "describe",
-    "list_names",
-    "load",
-]
+from azure_swarm.cli.schema import Command
 
 
 def list_names() -> list[str]:
