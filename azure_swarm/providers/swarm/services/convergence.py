@@ -217,7 +217,9 @@ class _Course:
         self.seconds_until_up = max(0.0, up_at - now)
         self.longest_pause = self.seconds_until_up or math.inf
         is_at_last_task = result.left <= 1 and result.running and result.is_well
-        if is_at_last_task and rollout_status.get_update_state(service) == "updating":
+        state = rollout_status.get_update_state(service)
+        # With start-first, swarm completes an update while the last old task is still stopping.
+        if is_at_last_task and state in ("updating", "completed"):
             self.longest_pause = min(self.longest_pause, waiting.SHORT_INTERVAL)
 
         # A task in a restart loop counts as progress only the first time it runs.
@@ -234,7 +236,6 @@ class _Course:
             self._first_failure = min(self._first_failure, now)
 
         # A write during the update's delay only clears its state (swarmkit, updater.go).
-        state = rollout_status.get_update_state(service)
         stays_paused = self.is_paused and not state and result.left > 0
         self.is_paused = state == "paused" or stays_paused
 
