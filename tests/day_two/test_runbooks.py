@@ -5,9 +5,9 @@ import time
 
 import pytest
 
-from tests import manual
+from tests import manual, waiting
 from tests.day_two import runbooks
-from tests.day_two.scenarios import create
+from tests.day_two.scenarios import MESH_PORT, create
 from tests.day_two.test_hosts import NOTICED_SECONDS
 from tests.e2e import environment, mishaps
 
@@ -139,33 +139,36 @@ def test_a_lost_jump_host_is_replaced(scenarios):
 
 
 def test_releases_are_rolled_back(scenarios):
+    def read_last_lines():
+        """Digests would not show the release, because two builds of one source can differ."""
+        urls = [f"http://{env.address}:{port}/" for port in (80, MESH_PORT)]
+        return {waiting.read_page(url).rstrip().rpartition("\n")[2] for url in urls}
+
     def roll_back():
         env.shell("git revert HEAD")
         env.make("up")
-        images.append(env.outputs["stacks"])
+        assert read_last_lines() == {first}
         env.shell("git checkout HEAD~1")
         env.make("preview")
         env.make("up")
-        images.append(env.outputs["stacks"])
+        assert read_last_lines() == {second}
 
     scenarios.settle(workers=3)
     env = scenarios.env
-    images = [env.outputs["stacks"]]
+    first = (env.folder / PAGE).read_text().splitlines()[-1]
+    second = "<!-- second release -->"
     author = (
         "git config user.name Operator && git config user.email operator@example.com"
     )
     env.shell(
         f"git init --quiet && {author} && git add . && git commit --quiet --message 'First release'"
     )
-    env.edit(PAGE, lambda text: f"{text}\n<!-- second release -->\n")
+    env.edit(PAGE, lambda text: f"{text}\n{second}\n")
     env.shell("git commit --quiet --all --message 'Second release'")
     env.make("up")
-    images.append(env.outputs["stacks"])
+    assert read_last_lines() == {second}
 
     scenarios.lossless("runbook: an application and the program rolled back", roll_back)
-
-    assert images[2:] == images[:2]
-    assert images[0] != images[1]
 
 
 def test_join_tokens_and_unlock_key_are_rotated(scenarios):
