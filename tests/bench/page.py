@@ -15,6 +15,7 @@ import textwrap
 from collections.abc import Sequence
 
 from tests import measurement
+from tests.bench.bench import WITH_REFERENCE
 from tests.bench.figures import Figure, Result
 from tests.e2e import environment
 from tests.sandbox import pulumi_project
@@ -101,9 +102,11 @@ def _replace(file: pathlib.Path, pattern: re.Pattern[str], new: str) -> None:
 
 
 def _make_timings(run: str, results: Sequence[Result], failed: Sequence[str]) -> str:
-    """Return the manual's table, which describes each operation and omits the goals."""
+    """Return the manual's table, which omits the goals and the reference version."""
     rows = []
     for result in results:
+        if result.b.what == WITH_REFERENCE:
+            continue
         figures = [
             f"{each.what} | {each.median:.1f} {each.unit}"
             for each in (result.a, result.b)

@@ -9,6 +9,7 @@ import pytest
 from tests import checkout
 from tests.bench import __main__ as bench
 from tests.bench import page
+from tests.bench.bench import WITH_REFERENCE
 from tests.bench.figures import Figure, Result
 
 _PAGES = (page.GOALS, page.PAGE, page.README)
@@ -43,9 +44,11 @@ def test_each_row_says_whether_its_goal_is_met(root):
 
 
 def test_the_manual_describes_each_operation_beside_its_result(root):
-    page.write("One run.", _RESULTS, root)
+    versions = Result("versions", Figure("up", [5]), Figure(WITH_REFERENCE, [6]), 1)
+    page.write("One run.", [*_RESULTS, versions], root)
 
     _, speed, _ = _read(root)
+    assert WITH_REFERENCE not in speed
     assert "| up | 5.0 s | by hand | 2.0 s | 2.50 |\n" in speed
 
 
