@@ -99,7 +99,8 @@ def suggest_sizes(stack: Stack, errors: Sequence[pulumi_cli.Error]) -> Iterator[
         if loaded.plan.in_sets:
             yield (
                 "An availability set with running hosts accepts only the sizes that 'az vm "
-                "availability-set list-sizes' shows. Check that list before you change a size."
+                "availability-set list-sizes --ids ID' shows. To find the ID, run 'az vm "
+                "availability-set list'."
             )
 
 
