@@ -126,12 +126,18 @@ def test_a_repair_keeps_the_hosts_that_were_added_after_the_release(deploy):
 
 
 @pytest.mark.parametrize(
-    ("failing", "verdict"), [("work", "Serving, but"), ("migrate", "Healthy.")]
+    ("failing", "host", "verdict"),
+    [
+        ("work", "worker-0", "Serving, but"),
+        ("migrate", "worker-0", "Healthy."),
+        ("migrate", outages.JUMP, "Healthy."),
+    ],
 )
 def test_a_repair_after_a_failed_update_runs_no_old_migration(
-    fast_lab, monkeypatch, failing, verdict
+    fast_lab, monkeypatch, failing, host, verdict
 ):
     team = one_source.Team(fast_lab)
+    team.edit("worker", depends_on=team.services["web"]["depends_on"])
     team.ada.set("dev", workers="1")
     team.release("v1")
     team.commit("v2")
@@ -141,14 +147,17 @@ def test_a_repair_after_a_failed_update_runs_no_old_migration(
     )
     assert team.ada.run("up --yes").code
     team.commit("v3")
-    outages.Outages(fast_lab, monkeypatch).delete("worker-0")
+    outages.Outages(fast_lab, monkeypatch).delete(host)
 
-    runbook = runbooks.Runbook("A VM was deleted", team.ada)
+    heading = "The jump host is lost" if host == outages.JUMP else "A VM was deleted"
+    runbook = runbooks.Runbook(heading, team.ada)
     runbook.skip(2)
     if failing == "migrate":
-        team.ada.must("rollback --yes")
+        job = team.services["migrate"] | {"deploy": {"replicas": 0}}
+        team.ada.compose(team.services | {"migrate": job})
     runbook.follow(through=4)
     assert runbook.result.stdout.startswith(verdict)
+    team.ada.git("restore", ".")
     team.ada.git("checkout", "main")
     team.ada.must("up --yes")
 
