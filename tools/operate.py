@@ -8,12 +8,12 @@ import sys
 
 import tools
 from azure_swarm import hints, operate
-from azure_swarm.cli import main, schema
+from azure_swarm.cli import commands, main
 from azure_swarm.operate import terminal
 from azure_swarm.sandbox import home
 
 
-def choose_cloud(command: schema.Command) -> str:
+def choose_cloud(command: commands.Command) -> str:
     """Return the cloud of a command without `--cloud`. A change must name Azure."""
     if home.find_home(os.environ, tools.CHECKOUT).is_backend(os.environ):
         return "sandbox"

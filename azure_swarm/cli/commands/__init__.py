@@ -11,6 +11,8 @@ import types
 from azure_swarm.cli import declarations
 from azure_swarm.cli.schema import Command
 
+__all__ = ["Command", "describe", "list_names", "load"]
+
 
 def list_names() -> list[str]:
     """List the commands in alphabetical order."""
