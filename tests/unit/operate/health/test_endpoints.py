@@ -17,8 +17,8 @@ from azure_swarm.operate.health.endpoints import Answer
 from tests.doubles import virtual_time
 
 GOOD = Answer("200 in 3 ms", True)
-BAD = Answer("no answer: timed out", False)
-CLOSED = Answer("no answer: the connection was closed without a response", False)
+BAD = Answer("timed out", False, responded=False)
+CLOSED = Answer("the connection was closed without a response", False, responded=False)
 # Probes wait for silent servers until the time is up; servers that answer may take long.
 SHORT = 0.3
 LONG = 30.0
@@ -173,7 +173,7 @@ def test_a_closed_port_is_a_failure_with_its_reason():
             endpoints.probe(f"http://127.0.0.1:{unused.getsockname()[1]}/")
         )
 
-    assert answer == Answer("no answer: connection refused", False)
+    assert answer == Answer("connection refused", False, responded=False)
 
 
 def test_waiting_ends_when_every_address_has_answered(monkeypatch):
