@@ -6,7 +6,7 @@ import pathlib
 import textwrap
 from collections.abc import Iterator
 
-from azure_swarm.cli import commands, parsing, schema
+from azure_swarm.cli import commands, parsing
 from azure_swarm.providers.swarm import plugin
 from tests import checkout
 
@@ -35,7 +35,7 @@ def list_pages() -> Iterator[tuple[pathlib.Path, str]]:
 
 
 def _write_commands() -> str:
-    shared = schema.Command(schema.Subject.START, announces_stack=True)
+    shared = commands.Command(commands.Subject.START, announces_stack=True)
     parts = [_COMMANDS, _list_options(shared.list_options())]
     names = {name: name for name in commands.list_names()}
     for name, _, command in parsing.summarize(names):
@@ -54,7 +54,7 @@ def _list_options(options) -> str:
     rows = []
     for option in options:
         written = f"{option.flag} {option.variable}"
-        if isinstance(option, schema.Switch):
+        if isinstance(option, commands.Switch):
             written = option.flag
         elif option.is_positional:
             written = option.variable
@@ -64,9 +64,9 @@ def _list_options(options) -> str:
 
 
 def _write_resources() -> str:
-    package = plugin.make_plugin().schema()
-    parts = [_RESOURCES, _list_properties(package["provider"])]
-    for token, shape in sorted(package["resources"].items()):
+    schema = plugin.make_plugin().schema()
+    parts = [_RESOURCES, _list_properties(schema["provider"])]
+    for token, shape in sorted(schema["resources"].items()):
         parts.append(f"## {token.rpartition(':')[2]}\n{shape['description']}\n")
         parts.append(_list_properties(shape))
     return "\n".join(parts)

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 
 import tools
 from azure_swarm import hints
-from azure_swarm.cli import commands, parsing, schema
+from azure_swarm.cli import commands, parsing
 
 _OFF = ("0", "no", "No", "NO", "false", "False", "FALSE")
 
@@ -21,7 +21,7 @@ def make_arguments(target: str, variables: Mapping[str, str]) -> list[str]:
     words = [target]
     for option in commands.describe(target)[1].list_options():
         value = variables.get(option.variable, "")
-        if isinstance(option, schema.Switch):
+        if isinstance(option, commands.Switch):
             if any(word not in _OFF for word in value.split()):
                 words.append(option.flag)
         elif value:
@@ -36,7 +36,7 @@ def list_help() -> Iterator[str]:
         "make TARGET [STACK=dev|test|prod] [CLOUD=sandbox|azure] [CLUSTER=…] [ADMIT=…] [YES=1]; "
         "the defaults are STACK=dev CLOUD=sandbox"
     )
-    sections: dict[str, list[tuple[str, str]]] = {name: [] for name in schema.Subject}
+    sections: dict[str, list[tuple[str, str]]] = {name: [] for name in commands.Subject}
     makefile = (tools.CHECKOUT / "Makefile").read_text(encoding="utf-8")
     lines = re.findall(r"^commands [:+]= (.*)", makefile, re.MULTILINE)
     targets = {name: name for line in lines for name in line.split()}
@@ -56,11 +56,11 @@ def list_help() -> Iterator[str]:
         yield from (f"  {target:<15}{text}" for target, text in rows)
 
 
-def _name_variables(name: str, command: schema.Command) -> str:
+def _name_variables(name: str, command: commands.Command) -> str:
     variables = []
     for option in command.options:
-        value = "1" if isinstance(option, schema.Switch) else "…"
-        if option is not schema.STACK:
+        value = "1" if isinstance(option, commands.Switch) else "…"
+        if option is not commands.STACK:
             variables.append(f"{option.variable}={value}")
     if name == "promote":
         variables.insert(1, "TO=…")

@@ -63,7 +63,7 @@ def _needs_sandbox(arguments: Sequence[str]) -> bool:
 
     The arguments are not parsed, because the pinned version may accept other options.
     """
-    from azure_swarm.cli import commands, schema
+    from azure_swarm.cli import commands
 
     options, rest = global_options.split(arguments)
     name, *words = rest or [""]
@@ -76,7 +76,7 @@ def _needs_sandbox(arguments: Sequence[str]) -> bool:
     pairs = ["=".join(pair) for pair in itertools.pairwise(words)]
     is_on_azure = "--cloud=azure" in [*options, *words, *pairs]
     _, command = commands.describe(name)
-    return command.scope is schema.Scope.STACK and not is_on_azure
+    return command.scope is commands.Scope.STACK and not is_on_azure
 
 
 def _hand_over(program: str, arguments: Sequence[str]) -> None:

@@ -15,7 +15,7 @@ from typing import Any
 
 import azure_swarm
 from azure_swarm import hints, operate
-from azure_swarm.cli import commands, declarations, global_options, parsing, schema
+from azure_swarm.cli import commands, declarations, global_options, parsing
 from azure_swarm.operate import terminal
 
 
@@ -33,7 +33,7 @@ class Caller:
     """The project's folder; by default the project is found from the working directory."""
     names: Mapping[str, str] | None = None
     """Maps each accepted command word to a command name; by default all commands are accepted."""
-    choose_cloud: Callable[[schema.Command], str] = lambda _command: ""
+    choose_cloud: Callable[[commands.Command], str] = lambda _command: ""
     """Returns the cloud to use when `--cloud` is omitted, or an empty string for the default."""
     confirmed_commands: Sequence[str] = ()
     """The commands that always run as if `--yes` was given."""
@@ -103,11 +103,11 @@ def _run(name: str, options: dict[str, Any], caller: Caller) -> int:
     hints.Hints(program=caller.hint_program or caller.program).publish()
     command = declarations.COMMANDS[name]
     run: Callable[..., int] = commands.load(name).run
-    if command.scope is schema.Scope.NOTHING:
+    if command.scope is commands.Scope.NOTHING:
         return run(**options)
 
     project = projects.find(caller.folder or pathlib.Path.cwd())
-    if command.scope is schema.Scope.PROJECT:
+    if command.scope is commands.Scope.PROJECT:
         return run(project, **options)
 
     from azure_swarm.cli import running

@@ -8,7 +8,7 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from azure_swarm.cli import declarations, schema
+from azure_swarm.cli import commands, declarations
 
 # These commands are listed first in their section of the help.
 _FIRST = ("init", "up", "status")
@@ -51,13 +51,13 @@ def make_help(program: str, names: Mapping[str, str]) -> str:
     return "\n".join([_HEAD.format(program=program), *parts])
 
 
-def summarize(names: Mapping[str, str]) -> list[tuple[str, str, schema.Command]]:
+def summarize(names: Mapping[str, str]) -> list[tuple[str, str, commands.Command]]:
     """List each command's name, one-line summary and declaration, in the order of the help."""
     rows = []
     for word in sorted(names, key=lambda word: word not in _FIRST):
         command = declarations.COMMANDS[names[word]]
         rows.append((word, command.summary.removesuffix("."), command))
-    subjects = list(schema.Subject)
+    subjects = list(commands.Subject)
     return sorted(rows, key=lambda row: subjects.index(row[2].subject))
 
 
@@ -125,7 +125,7 @@ def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str,
     return options
 
 
-def _expand_abbreviation(argument: str, command: schema.Command) -> str:
+def _expand_abbreviation(argument: str, command: commands.Command) -> str:
     """Spell out an abbreviation of a preferred flag. Return other arguments unchanged."""
     prefix, equals, value = argument.partition("=")
     if not prefix.startswith("--"):

@@ -5,7 +5,7 @@ import pathlib
 
 import pytest
 
-from azure_swarm.cli import commands, parsing, schema
+from azure_swarm.cli import commands, parsing
 from azure_swarm.compose import reference
 from tests.unit import test_programs
 from tests.upgrade import offers, project, releases, signatures
@@ -108,7 +108,7 @@ def test_abbreviated_options_keep_their_meaning(release):
         options = {
             each.flag: each for each in commands.describe(name)[1].list_options()
         }
-        value = [] if isinstance(options[flag], schema.Switch) else ["value"]
+        value = [] if isinstance(options[flag], commands.Switch) else ["value"]
         expected = parsing.parse("azure-swarm", name, name, [flag, *value])
         assert parsing.parse("azure-swarm", name, name, [prefix, *value]) == expected
 

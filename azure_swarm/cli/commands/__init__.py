@@ -9,9 +9,40 @@ import importlib
 import types
 
 from azure_swarm.cli import declarations
-from azure_swarm.cli.schema import Command
+from azure_swarm.cli.schema import (
+    CMD,
+    HOST,
+    IMAGE_OPTIONS,
+    JSON,
+    PLAN,
+    SERVICE,
+    STACK,
+    Command,
+    Option,
+    Repeated,
+    Scope,
+    Subject,
+    Switch,
+)
 
-__all__ = ["Command", "describe", "list_names", "load"]
+__all__ = [
+    "CMD",
+    "HOST",
+    "IMAGE_OPTIONS",
+    "JSON",
+    "PLAN",
+    "SERVICE",
+    "STACK",
+    "Command",
+    "Option",
+    "Repeated",
+    "Scope",
+    "Subject",
+    "Switch",
+    "describe",
+    "list_names",
+    "load",
+]
 
 
 def list_names() -> list[str]:

@@ -4,14 +4,14 @@ import os
 
 import pytest
 
-from azure_swarm.cli import commands, schema
+from azure_swarm.cli import commands
 from tests import command_line
 from tools import operate as older
 
 ALL = [
     name
     for name in commands.list_names()
-    if commands.describe(name)[1].scope is schema.Scope.STACK
+    if commands.describe(name)[1].scope is commands.Scope.STACK
 ]
 # A new command counts as one that changes the stack, until it is listed here.
 LOOKING = {
