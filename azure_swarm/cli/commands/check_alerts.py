@@ -1,5 +1,6 @@
 """Send a test alert, and report whether it was delivered."""
 
+import functools
 from collections.abc import Callable
 
 from azure_swarm import operate, wording
@@ -32,12 +33,9 @@ def run(stack: Stack) -> int:
             _report("Azure Monitor", lambda: action_group.send_test(stack, group))
         )
     if has_monitoring:
-        results.append(_report("Alertmanager", lambda: _test_alertmanager(stack)))
+        send_test = functools.partial(alertmanager.send_test, stack)
+        results.append(_report("Alertmanager", lambda: stack.connect(send_test)))
     return 0 if all(results) else 1
-
-
-def _test_alertmanager(stack: Stack) -> str:
-    return stack.connect(lambda hosts: alertmanager.send_test(stack, hosts))
 
 
 def _report(sender: str, send_test: Callable[[], str]) -> bool:

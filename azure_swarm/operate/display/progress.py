@@ -5,14 +5,11 @@ import time
 
 from azure_swarm.arm import catalogue
 from azure_swarm.operate.display import screen, tokens
-from azure_swarm.operate.stack import events, state
+from azure_swarm.operate.stack import events, pulumi_cli, state
 
 _BUILD_LINES = 5
 _RESULTS = {
-    "create": "created",
-    "create-replacement": "replaced",
-    "update": "updated",
-    "delete": "deleted",
+    **pulumi_cli.VERBS,
     "delete-replaced": "previous version deleted",
     "import": "imported",
     "import-replacement": "imported",

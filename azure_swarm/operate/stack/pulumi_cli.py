@@ -21,7 +21,7 @@ from azure_swarm.sandbox import home
 
 _OURS = "azure-swarm"
 _PAGE_SIZE = 100
-_VERBS = {
+VERBS = {
     "create": "created",
     "create-replacement": "replaced",
     "update": "updated",
@@ -346,7 +346,7 @@ def read_report(path: pathlib.Path, code: int = 0) -> Report:
                 running[event.urn] = Step(event.urn, event.text)
             case events.Step(is_planned=False):
                 if _completes_change(event):
-                    changes.append(Change(_VERBS[event.operation], event.urn))
+                    changes.append(Change(VERBS[event.operation], event.urn))
                 if event.phase is not events.Phase.STARTED:
                     running.pop(event.urn, None)
                 elif not event.token.startswith(state.VIRTUAL_TYPES):
@@ -370,7 +370,7 @@ def _list_errors(received: Sequence[events.Event]) -> list[Error]:
 
 def _completes_change(step: events.Step) -> bool:
     # Like Pulumi's own summary, do not count the stack itself.
-    if step.operation not in _VERBS or step.token == "pulumi:pulumi:Stack":
+    if step.operation not in VERBS or step.token == "pulumi:pulumi:Stack":
         return False
     # A component that registers no outputs never reports its success.
     if step.is_component and step.new_entry:
