@@ -615,11 +615,11 @@ class ComposeStack(pulumi.ComponentResource):
         depends_on = self._guard.delay(depends_on)
         on_swarm = self._cluster.make_options(self, depends_on)
         hidden, options = self._hide_secrets(args, on_swarm)
+        is_suspended: pulumi.Output[bool] = pulumi.Output.from_input(
+            decision.is_suspended
+        )
         if decision.is_suspended is not False:
             modes = {False: spec["Mode"], True: one_off_jobs.scale(spec["Mode"], 0)}
-            is_suspended: pulumi.Output[bool] = pulumi.Output.from_input(
-                decision.is_suspended
-            )
             hidden["spec"]["Mode"] = is_suspended.apply(modes.get)
         self.services[service] = sdk.Service(name, hidden, options)
         if record.get_application(spec["Name"]) not in record.BUILT_IN:
@@ -629,7 +629,7 @@ class ComposeStack(pulumi.ComponentResource):
                 source=wanted.actual_source,
                 secret_parts=decision.secret_parts,
                 is_kept=bool(self._images.find_kept(service)),
-                is_suspended=decision.is_suspended is not False,
+                is_suspended=is_suspended,
                 hold=hold,
                 is_held=is_held,
             )

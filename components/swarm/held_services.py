@@ -16,7 +16,7 @@ from azure_swarm.components.swarm import (
     service_images,
 )
 from azure_swarm.compose import secret_texts
-from azure_swarm.engine_api import ApiObject, Service
+from azure_swarm.engine_api import ApiObject, Service, automation
 from azure_swarm.releases import holds, record, versions
 
 
@@ -91,6 +91,9 @@ def decide(
         if update.keeps_images and _is_idle_job(update.record, one):
             # Its rollback may be lifted, but it still has the older image.
             is_suspended = True
+        elif not hold and images.find_kept(key) and _can_suspend(one.spec):
+            # An older migration may fail on the schema that a failed one has left.
+            is_suspended = images.is_reverted(key)
         decisions[key] = Decision(
             wanted[key], secret_parts[key], hold, parts, is_held[key], is_suspended
         )
@@ -128,6 +131,11 @@ def _keeps_rejected(service: holds.Candidate, hold: record.Hold, kept: str) -> b
     """True if a failed rollback has left an image that the restored values may not suit."""
     is_restored = not kept or versions.is_same_image(kept, hold.target.image)
     return not (is_restored or service.spec.is_job or hold.is_suspended)
+
+
+def _can_suspend(spec: Service) -> bool:
+    """True for a job that runs in an update, unless it gets zero replicas."""
+    return spec.is_job and not automation.find_schedule(spec.source)
 
 
 def _is_idle_job(stored: record.Record, service: holds.Candidate) -> bool:

@@ -40,7 +40,7 @@ class DeclaredService:
     secret_parts: Collection[str]
     is_kept: bool
     """Whether the service keeps its running image, whatever the checkout asks for."""
-    is_suspended: bool
+    is_suspended: pulumi.Output[bool]
     hold: record.Hold | None
     is_held: pulumi.Output[bool]
     """False if there is no hold, or if a moved tag ends it."""
@@ -309,7 +309,7 @@ class ReleaseRecord(pulumi.ComponentResource):
                 stored.holds.pop(name, None)
                 if service.hold and await service.is_held.future():
                     stored.holds[name] = service.hold
-                    if service.is_suspended and name in stored.services:
+                    if name in stored.services and await service.is_suspended.future():
                         # This completes a rollback of 0.3.0, which did not hold jobs.
                         stored.services[name] = services[name] = service.hold.target
 
@@ -370,7 +370,8 @@ class ReleaseRecord(pulumi.ComponentResource):
         image = known if versions.is_same_image(known, version.image) else version.image
         image = await service.resource.image.future() or image
 
-        if service.is_suspended and name in stored.services and known == image:
+        is_suspended = await service.is_suspended.future()
+        if is_suspended and name in stored.services and known == image:
             # Removing the replicas of a held job is not a new release.
             return stored.services[name]
 

@@ -18,7 +18,7 @@ from azure_swarm.components.swarm import build_sources, env_values, swarm_cluste
 from azure_swarm.engine_api import Service, comparison
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
-from azure_swarm.releases import record
+from azure_swarm.releases import record, versions
 
 
 class _ImageArguments(TypedDict):
@@ -63,6 +63,7 @@ class ServiceImages:
         self._cluster = args["cluster"]
         self._update = self._cluster.update
         self._child = pulumi.ResourceOptions(parent=stack)
+        self._observed: dict[str, pulumi.Output[Mapping[str, str]]] = {}
         self._first_build: container_image.ContainerImage | None = None
         self._built = {
             service: self._copy(service) or self._build(service)
@@ -140,7 +141,7 @@ class ServiceImages:
             if wanted.is_private:
                 image = self._require_registry(service, kept)
             if not hold:
-                image = image.apply(lambda _: self._observe_kept(service, kept))
+                image = image.apply(lambda _: self._observe_kept(service)["image"])
             return image, self._find_login(kept)
         if not wanted.is_private:
             return wanted.source, self._find_login(wanted.source)
@@ -177,20 +178,36 @@ class ServiceImages:
         """Return the running image of a service, if this update keeps the images."""
         if not self._update.keeps_images:
             return ""
-        state = last_update.find(sdk.Service.token, self._make_name(service))
-        deployed = Service(state.get("spec"))
+        deployed = self._get_deployed(service)
         stored = self._update.record
         name = self._model.services[service]["Name"]
-        # Pulumi repeats a failed job, and with its failed image it would fail again.
+        # The image of a failed job is not part of any release.
         # `_observe_kept` cannot see that failure once the job's tasks are gone with their node.
         working = stored.list_working(name)
         if deployed.is_job and name in stored.failed and working:
             return working[0].image
         return deployed.image
 
-    async def _observe_kept(self, service: str, kept: str) -> str:
+    def is_reverted(self, service: str) -> pulumi.Output[bool]:
+        """True if the kept image replaces the image with which a job has failed."""
+        return self._observe_kept(service).apply(
+            lambda found: not versions.is_same_image(found["image"], found["current"])
+        )
+
+    def _get_deployed(self, service: str) -> Service:
+        state = last_update.find(sdk.Service.token, self._make_name(service))
+        return Service(state.get("spec"))
+
+    def _observe_kept(self, service: str) -> pulumi.Output[Mapping[str, str]]:
+        """Return the `image` to keep and the `current` image, asking the swarm only once."""
+        if service not in self._observed:
+            self._observed[service] = pulumi.Output.from_input(self._ask_swarm(service))
+        return self._observed[service]
+
+    async def _ask_swarm(self, service: str) -> Mapping[str, str]:
         """Let the swarm correct a kept image, since a kill or plain Pulumi records no outcome."""
         name = self._model.services[service]["Name"]
+        kept = self.find_kept(service)
         working = self._update.record.list_working(name)
         released = working[0].image if working else kept
         found = await pulumi.runtime.invoke_async(
@@ -198,7 +215,8 @@ class ServiceImages:
             {"name": name, "image": kept, "released": released},
             pulumi.InvokeOptions(provider=self._cluster.provider),
         )
-        return str((found or {}).get("image", kept))
+        stated = {"image": kept, "current": self._get_deployed(service).image}
+        return {**stated, **(found or {})}
 
     def _require_registry(self, service: str, image: str) -> pulumi.Output[str]:
         """Return an earlier image, or fail the update if its private registry is being replaced."""

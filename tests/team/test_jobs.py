@@ -172,7 +172,7 @@ def test_a_held_job_finishes_its_first_attempt_before_it_is_suspended(
     assert team.migrations == ["v1", "v2"]
 
 
-def test_a_failed_job_keeps_its_last_successful_image_even_if_that_is_unrecorded(
+def test_keeping_images_runs_no_version_of_a_failed_job_until_the_next_release(
     fast_lab,
 ):
     team = Team(fast_lab)
@@ -186,9 +186,12 @@ def test_a_failed_job_keeps_its_last_successful_image_even_if_that_is_unrecorded
     assert team.ada.pulumi(PLAIN_UP).code
 
     team.ada.must(KEEP_IMAGES)
+    team.ada.must(KEEP_IMAGES)
 
-    assert team.migrations == ["v1", "v2", "v3", "v2"]
+    assert team.migrations == ["v1", "v2", "v3"]
     assert fast_lab.running()["web"] == "v1"
+    team.release("v4")
+    assert team.migrations == ["v1", "v2", "v3", "v4"]
 
 
 @pytest.mark.long

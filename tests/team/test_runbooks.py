@@ -152,12 +152,8 @@ def test_a_repair_after_a_failed_update_runs_no_old_migration(
     heading = "The jump host is lost" if host == outages.JUMP else "A VM was deleted"
     runbook = runbooks.Runbook(heading, team.ada)
     runbook.skip(2)
-    if failing == "migrate":
-        job = team.services["migrate"] | {"deploy": {"replicas": 0}}
-        team.ada.compose(team.services | {"migrate": job})
     runbook.follow(through=4)
     assert runbook.result.stdout.startswith(verdict)
-    team.ada.git("restore", ".")
     team.ada.git("checkout", "main")
     team.ada.must("up --yes")
 

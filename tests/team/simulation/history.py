@@ -266,6 +266,7 @@ class History:
 
     def add(self, command):
         self._add_access(command)
+        kept_images = command.deploys and self.keeps_images(command)
         if command.deploys:
             self._add_deployment(command)
         elif command.rolls_back:
@@ -273,7 +274,9 @@ class History:
         elif "--lift" in command.words:
             self.rollbacks.clear()
         self.digests.update(task.version.digest for task in command.started)
-        if command.rolls_back:
+        job = command.before.migration
+        has_failed = job and job.state == "failed"
+        if command.rolls_back or (has_failed and kept_images):
             self.was_job_held = True
         elif any(task.role == "migrate" for task in command.started):
             self.was_job_held = False

@@ -124,6 +124,15 @@ def _new_code_is_migrated(command, history):
             yield f"{task} started after {job}"
 
 
+def _failed_job_is_not_reverted(command, history):
+    """Keeping the images does not run an older migration on what a failed one has left."""
+    job = command.before.migration
+    if job and job.state == "failed" and history.keeps_images(command):
+        for task in command.started:
+            if task.service == job.service and task.version.code != job.version.code:
+                yield task
+
+
 def _code_is_protected(command, history):
     """Added protection arrives before the new code, and is removed after the old code."""
     for moment in command.recording.moments:
@@ -457,6 +466,7 @@ _DEPLOYMENT = (
     _promotion_has_its_migration,
     _web_waits,
     _new_code_is_migrated,
+    _failed_job_is_not_reverted,
     _code_is_protected,
     _only_requested_versions,
     _unchanged_keeps_running,

@@ -59,16 +59,16 @@ async def wait_before_suspending(
 async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
     """Implement the function `findKeptImage`, which takes `name`, `image` and `released`.
 
-    Return the live image, or a failed job's last successful image, which defaults to `released`.
-    Return `image` if the swarm does not know better.
+    Return the live image as `current`, and the `image` to keep. They differ for a failed job, which
+    keeps its last successful image, or else `released`. Return nothing if the swarm does not know.
     """
     image: str = arguments["image"]
 
-    async def read(client: SwarmClient) -> str:
+    async def read(client: SwarmClient) -> Plain:
         services = await client.read_shared("/services", math.inf)
         ids = [one["ID"] for one in services if Service(one).name == arguments["name"]]
         if not ids:
-            return image
+            return {}
         live, tasks, nodes = await convergence.read_service(client, ids[0])
         spec = Service(live)
         run = rollout_status.judge(live, tasks, nodes)
@@ -82,10 +82,11 @@ async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
                 not spec.is_on_every_node and spec.job.get("TotalCompletions", 1) == 1
             )
             success = one_off_jobs.get_last_success(tasks if has_one_task else [])
-            return success.image or str(arguments["released"])
-        return spec.image if tasks and has_other_image(live, image) else image
+            kept = success.image or arguments["released"]
+        else:
+            kept = spec.image if tasks and has_other_image(live, image) else image
+        # The program has chosen the credentials for the registry of `image`.
+        is_pullable = names.get_registry(kept) == names.get_registry(image)
+        return {"image": kept if is_pullable else image, "current": spec.image}
 
-    found = await source.try_read(read) or image
-    # The program has chosen the credentials for the registry of `image`.
-    is_pullable = names.get_registry(found) == names.get_registry(image)
-    return {"image": found if is_pullable else image}
+    return await source.try_read(read) or {}
