@@ -33,10 +33,13 @@ def adapt(
     undecided = survey.questions.keys() - open_files
     unknown = [path for path in undecided if survey.contents[path] is None]
 
+    def is_unknown(path: pathlib.Path) -> bool:
+        return any(local_mounts.overlap(path, other) for other in unknown)
+
     def is_blocked(mount: Mount) -> bool:
         if mount.path in open_files:
             return not local_files.fits_configs(mount.path)
-        return any(local_mounts.overlap(mount.path, path) for path in unknown)
+        return is_unknown(mount.path)
 
     def is_pending(path: pathlib.Path) -> bool:
         return any(local_mounts.overlap(path, other) for other in undecided)
@@ -53,8 +56,12 @@ def adapt(
         entries = adaptation.pending if must_wait else adaptation.entries
         entries += rewrite.list_entries(changed, affected)
         adaptation.warnings += rewrite.warnings
-        if blocked:
-            adaptation.placeholders.append(rewrite.make_placeholder(blocked))
+        targets = [mount.target for mount in blocked]
+        for mount in blocked:
+            folders = filter(is_unknown, survey.list_data_inside(mount))
+            targets += map(mount.locate, folders)
+        if targets:
+            adaptation.placeholders.append(rewrite.make_placeholder(targets))
     for folder, key in keys.items():
         entries = adaptation.pending if is_pending(folder) else adaptation.entries
         entries.append(Entry(("volumes", key), {}))
@@ -144,10 +151,10 @@ class _Rewrite:
                 "the override file: it adds the files, but ignores later edits of the Dockerfile."
             )
 
-    def make_placeholder(self, blocked: list[Mount]) -> Entry:
-        """Return the rewritten mounts, with a tmpfs for each mount that has no answer."""
+    def make_placeholder(self, targets: list[str]) -> Entry:
+        """Return the rewritten mounts, with a tmpfs at each target that waits for an answer."""
         lines = dict(self._lines)
-        for target in (mount.target for mount in blocked):
+        for target in targets:
             lines[target] = {"type": "tmpfs", "target": override.escape(target)}
         path = ("services", self._name, "volumes")
         return Entry(path, list(lines.values()), tag=override.REPLACE)

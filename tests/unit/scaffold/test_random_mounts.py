@@ -17,7 +17,9 @@ from tests import variations
 
 Path = pathlib.PurePosixPath
 FOLDERS = ["src", "src/bills", "media", "media/tmp", "static", "static/uploads", "db"]
-SEEDS = variations.sample(range(200), every=13)
+# These seeds have a data folder inside two mounts that wait for an answer.
+NESTED = [144, 199]
+SEEDS = NESTED + variations.sample(sorted({*range(200)} - {*NESTED}), every=13)
 
 
 class Team:
