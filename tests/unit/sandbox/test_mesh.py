@@ -1,5 +1,7 @@
 """The replacement for IPVS: from the engine's services and tasks to iptables rules."""
 
+import types
+
 import pytest
 
 from azure_swarm.sandbox.images.node import mesh
@@ -109,3 +111,12 @@ def test_a_published_port_without_tasks_has_no_rule():
     assert "dport" not in mesh.render_ingress(
         [mesh.VirtualService(INGRESS, "10.0.0.4", [], [("tcp", 8080, 80)])]
     )
+
+
+def test_a_worker_is_not_asked_for_the_swarm(monkeypatch, tmp_path):
+    monkeypatch.setattr(mesh, "CONTROL", tmp_path / "control.sock")
+    requests = []
+
+    mesh.publish(types.SimpleNamespace(get=requests.append))
+
+    assert requests == []

@@ -24,6 +24,8 @@ Plain = dict[str, Any]
 
 SHARED = pathlib.Path("/var/lib/sandbox/mesh")
 ENGINE = "/run/docker.sock"
+# Only the engine of a manager has this socket.
+CONTROL = pathlib.Path("/run/docker/swarm/control.sock")
 NAMESPACES = pathlib.Path("/run/docker/netns")
 INGRESS = "ingress_sbox"
 # The bridge between the host and the namespace of published ports.
@@ -186,7 +188,8 @@ class Engine(http.client.HTTPConnection):
 
 def publish(engine: Engine) -> None:
     """Write the virtual services for all hosts if this host is a manager."""
-    swarm = engine.get("/swarm")
+    # The engine of a worker would log an error for each request.
+    swarm = CONTROL.exists() and engine.get("/swarm")
     if not swarm:
         return
     services = engine.get("/services")
