@@ -24,6 +24,7 @@ from azure_swarm.compose import (
     conversion,
     data_folders,
     dockerignore,
+    env_files,
     errors,
     health_checks,
     local_folders,
@@ -83,7 +84,7 @@ def attach(
             try:
                 volumes += _replace_mount(project, path, service, volume, data, specs)
             except errors.Refusal as refusal:
-                raise project.refuse(path, refusal.text) from refusal
+                raise project.refuse(path, refusal.text, refusal.missing) from refusal
         service["volumes"] = volumes
     data_folders.keep_owners(project, data.values(), deployed)
     dockerignore.warn_of_private_files(project)
@@ -139,9 +140,13 @@ def _replace_mount(
 
     stored = project.options.stored
     if source not in stored and not os.path.exists(source):
+        if env_files.is_excused(source, project.options.environment):
+            return []
+        is_env_file = "env" in source.name.split(".")[1:]
         raise errors.Refusal(
             "must name a file or folder that exists, or a named volume for data; "
-            f"{source} does not exist."
+            f"{source} does not exist.",
+            missing=("env_file", str(source)) if is_env_file else None,
         )
 
     is_file = stored.exists(source)

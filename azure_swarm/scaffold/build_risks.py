@@ -30,6 +30,7 @@ def list_warnings(application: trial.Application) -> list[str]:
         )
         warnings += _check_sources(build, shown)
         warnings += _check_dotenv(build, shown)
+        warnings += _check_excluded_dotenv(application, name, build)
         warnings += _check_sqlite(application.model, name, build)
         warnings += _check_output(application.model, name)
     return list(dict.fromkeys(warnings))
@@ -64,6 +65,29 @@ def _check_dotenv(build: compose.Build, dockerfile: str) -> Iterator[str]:
         yield (
             f"The build of {dockerfile} does not get {', '.join(unset)}, because .env is not "
             "sent to the builder. Declare each with ARG, and set it in build.args."
+        )
+
+
+def _check_excluded_dotenv(
+    application: trial.Application, name: str, build: compose.Build
+) -> Iterator[str]:
+    """Warn if `init` takes a .env out of an image whose service gets it in no other way."""
+    project = application.project
+    file = (build.context / ".env").resolve()
+    copies = dockerfiles.read_stage(build).copies
+    is_copied = any(not copy.source.parts for copy in copies)
+    is_used = file.is_file() or review.find_example(file)
+    if not (is_copied and is_used and file in ignores.list_private(project)):
+        return
+    has_env_file = any(use.service == name for use in project.env_uses)
+    is_mounted = {"file": str(file)} in project.configs.values()
+    added = ignores.plan_images(project, [file]).values()
+    is_excluded = any(file.name in lines for lines in added)
+    if is_excluded and not (has_env_file or is_mounted):
+        path = os.path.relpath(file, project.directory)
+        yield (
+            f"Built images no longer contain {path}. If a service reads that file itself, "
+            f"add 'env_file: {path}' to the service, and run init again."
         )
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from azure_swarm import compose, hints, operate
 from azure_swarm.compose import characters, documents, local_folders
 from azure_swarm.operate import projects
-from azure_swarm.scaffold import choices, ignores, override, trial
+from azure_swarm.scaffold import choices, ignores, kinds, local_mounts, override, trial
 
 # In the order of Docker Compose.
 _DEFAULTS = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml")
@@ -29,6 +29,7 @@ _SKIPPED = (
     "vendor",
 )
 _DEEPEST = 2
+_ANY_PATH = {"composeAllowOutside": True}
 
 
 def list_candidates(root: pathlib.Path) -> list[pathlib.Path]:
@@ -89,8 +90,7 @@ def choose(root: pathlib.Path, ask: choices.Ask) -> list[pathlib.Path]:
 
     overrides = [
         file
-        for file in candidates
-        if file.parent == root and _OVERRIDE.fullmatch(file.name)
+        for file in _list_overrides(root)
         if not local_folders.is_ignored(file, default)
     ]
     if overrides and not (_is_complete(default) and _has_ports(default)):
@@ -123,18 +123,74 @@ def _combine(
     default: pathlib.Path, production: pathlib.Path, ask: choices.Ask
 ) -> list[pathlib.Path]:
     """Return the production file, after the default file if it only extends that file."""
-    usage = (
-        rf"{re.escape(default.name)} +(-f|--file) +[./]*{re.escape(production.name)}"
-    )
-    is_documented = ignores.ask_git(default.parent, "grep", "-lIE", usage)
-    if is_documented or not _is_complete(production):
+    if _is_merged_by_command(default, production) or not _is_complete(production):
         return [default, production]
 
-    has_override = any(map(_OVERRIDE.fullmatch, os.listdir(default.parent)))
+    has_override = bool(_list_overrides(default.parent))
     question = f"Is {production.name} meant to be merged over {default.name}?"
+    if omitted := _list_omitted([production], default):
+        question += f" Only {default.name} has {', '.join(omitted)}."
     is_layered = has_override and _list_services(production) < _list_services(default)
     is_merged = choices.confirm(ask, question, is_layered)
     return [default, production] if is_merged else [production]
+
+
+def _is_merged_by_command(default: pathlib.Path, production: pathlib.Path) -> bool:
+    """True if a tracked file passes both files to Compose, with options or in COMPOSE_FILE."""
+    separator = r"""([\s\\"']+(-f|--file)[\s="']+|:)[./]*"""
+    usage = re.escape(default.name) + separator + re.escape(production.name)
+    # The line before a match may be the start of a continued command.
+    lines = ignores.ask_git(default.parent, "grep", "-hIF", "-B1", production.name)
+    return bool(re.search(usage, lines))
+
+
+def list_warnings(root: pathlib.Path, chosen: Sequence[pathlib.Path]) -> Iterator[str]:
+    """Warn of the services and volumes that only an unused default or override file has."""
+    default = _find_default(root)
+    unused = [default] if default and default not in chosen else []
+    if list(chosen) == [default]:
+        unused = _list_overrides(root)
+    for file in unused:
+        if omitted := _list_omitted(chosen, file):
+            merged = [file, *chosen] if file == default else [*chosen, file]
+            options = " ".join(f"--file ./{one.name}" for one in merged)
+            yield (
+                f"./{file.name} is not deployed, and only that file has {', '.join(omitted)}. "
+                "A release deletes files that are not in a volume. If production needs "
+                f"that file, delete the created files, and run init with: {options}"
+            )
+
+
+def _list_omitted(chosen: Sequence[pathlib.Path], other: pathlib.Path) -> list[str]:
+    """List the services and data mounts that merging another file would add."""
+    try:
+        used = trial.load("app", chosen, _ANY_PATH).services
+        merged = trial.load("app", [other, *chosen], _ANY_PATH)
+    except compose.ComposeError:
+        return []
+    folders = [
+        mount.volume
+        for mount in local_mounts.list_mounts(merged)
+        if mount.is_writable and mount.is_empty_in_clone
+    ]
+    omitted = []
+    for name, service in merged.services.items():
+        if name in used:
+            targets = [volume["target"] for volume in used[name]["volumes"]]
+            omitted += [
+                f"the volume at {volume['target']} of '{name}'"
+                for volume in service["volumes"]
+                if volume.get("source") in merged.volumes or volume in folders
+                if volume["target"] not in targets
+                if not local_mounts.PACKAGES.fullmatch(volume["target"])
+            ]
+        elif not kinds.is_tool(service):
+            omitted.append(f"the service '{name}'")
+    return omitted
+
+
+def _list_overrides(root: pathlib.Path) -> list[pathlib.Path]:
+    return [file for file in sorted(root.iterdir()) if _OVERRIDE.fullmatch(file.name)]
 
 
 def _list_services(file: pathlib.Path) -> set[str]:
@@ -152,7 +208,7 @@ def _has_ports(file: pathlib.Path) -> bool:
 def _is_complete(file: pathlib.Path) -> bool:
     """True if a compose file declares everything that its services use."""
     try:
-        project = trial.load("app", [file], {"composeAllowOutside": True})
+        project = trial.load("app", [file], _ANY_PATH)
     except compose.ComposeError as error:
         # Other mistakes are not solved by another file.
         return "depends_on" not in error.path

@@ -67,8 +67,8 @@ def create(
 
     application = read_adapted()
     published = list(ports.publish_entry_point(application.model))
-    # An existing project has chosen its ports already.
-    if published and "publicPorts" not in settings:
+    # An existing project may have chosen other ports.
+    if published and settings.get("publicPorts", [80]) == [80]:
         changes.entries += published
         application = read_adapted()
 

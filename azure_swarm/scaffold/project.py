@@ -168,6 +168,8 @@ class _Writer:
         files = given or compose_files.choose(root, self._ask)
         name = choices.choose_name(name, files[0], root)
         self.report = Report(name, choices.choose_region(location))
+        if not given:
+            self.report.warnings += compose_files.list_warnings(root, files)
         self._files = [*files, self._override]
         entries = [
             f"{name}={os.path.relpath(file, self._target)}" for file in self._files

@@ -105,7 +105,7 @@ class MissingValues:
         """Warn of the debug settings in the files that the advice would import."""
         files = self._find_local_files()
         for use in self._project.env_uses:
-            names = debug_settings.choose_replacements(use.values)
+            names = sorted(debug_settings.choose_replacements(use.values))
             if names and use.file in files:
                 yield (
                     f"{os.path.relpath(use.file, self._folder)} has development settings, which "
@@ -114,7 +114,8 @@ class MissingValues:
                 )
 
     def _list_settings(self, setting: str, names: Iterable[str]) -> Iterator[str]:
-        place = "its file" if setting == "secrets" else ".env"
+        dotenv = os.path.relpath(self._project.directory / ".env", self._folder)
+        place = "its file" if setting == "secrets" else dotenv
         for name in names:
             hidden = setting == "secrets" or name in self._application.passwords
             flags = "--secret --path" if hidden else "--type string --path"

@@ -703,7 +703,7 @@ def _start(task: Task, fault: str) -> dict[str, Any]:
     sleeps = command.startswith("sleep")
     if "missing" in image or fault == "offline":
         return {"State": "rejected", "Err": f"No such image: {image}"}
-    code = 0 if sleeps else int(command.removeprefix("exit ") or 0)
+    code = int(command.removeprefix("exit ")) if command.startswith("exit ") else 0
     if "broken" in image or fault == "broken":
         code = 1
     if code:

@@ -41,6 +41,15 @@ def choose(repo, files):
             {BASE: WITH_DB, PROD: WHOLE, "Makefile": f"up -f {BASE} -f {PROD}"},
             [BASE, PROD],
         ),
+        (
+            {BASE: WITH_DB, PROD: WHOLE, "up.sh": f"-f {BASE} \\\n  -f {PROD}"},
+            [BASE, PROD],
+        ),
+        (
+            {BASE: WITH_DB, PROD: WHOLE, "a.env": f"COMPOSE_FILE={BASE}:{PROD}"},
+            [BASE, PROD],
+        ),
+        ({BASE: WITH_DB, PROD: WHOLE, "README": f"-f {BASE} up\n-f {PROD} up"}, [PROD]),
         ({BASE: WITH_DB, PROD: WHOLE, OVERRIDE: PART}, [BASE, PROD]),
         ({BASE: WHOLE, "compose.products.yaml": WHOLE}, [BASE]),
         ({BASE: WHOLE, OVERRIDE: PART}, [BASE]),

@@ -293,8 +293,8 @@ def test_missing_values_come_with_their_commands(risky):
     _, report = risky
 
     assert report.missing == [
-        "variables.TOKEN: for the sandbox, write it into .env; for Azure: azure-swarm pulumi config set --secret --path variables.TOKEN -s prod --cloud azure",
-        "variables.ADMIN_PORT: for the sandbox, write it into .env; for Azure: azure-swarm pulumi config set --type string --path variables.ADMIN_PORT -s prod --cloud azure",
+        "variables.TOKEN: for the sandbox, write it into docker/.env; for Azure: azure-swarm pulumi config set --secret --path variables.TOKEN -s prod --cloud azure",
+        "variables.ADMIN_PORT: for the sandbox, write it into docker/.env; for Azure: azure-swarm pulumi config set --type string --path variables.ADMIN_PORT -s prod --cloud azure",
         "docker/web.env: create this env_file; for Azure, then run: azure-swarm env import docker/web.env -s prod --cloud azure",
     ]
 

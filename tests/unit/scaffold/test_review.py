@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 
 import pytest
 import yaml
@@ -10,7 +11,7 @@ import yaml
 from azure_swarm import compose, scaffold
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.engine_api import Service
-from azure_swarm.scaffold import project, review
+from azure_swarm.scaffold import compose_files, project, review
 from tests.unit.scaffold import repository
 
 PIN = "git+https://example.org/azure-swarm.git@1234567"
@@ -133,3 +134,78 @@ def test_values_that_prod_stores_are_not_missing(repo):
     missing = find_missing(repo, prod)
 
     assert [*missing.list_advice(), *missing.list_warnings()] == []
+
+
+WEB = "services:\n  web: {build: ., ports: ['80:80'], %s}\n"
+
+
+@pytest.mark.parametrize(
+    ("used", "unused", "source"),
+    [
+        ("compose.prod.yaml", "compose.yaml", "files"),
+        ("compose.yaml", "compose.override.yaml", "./files"),
+    ],
+)
+def test_the_data_of_an_unused_file_is_reported_with_a_way_to_keep_it(
+    repo, used, unused, source
+):
+    rest = "  cache: {image: redis}\nvolumes: {files: {}}"
+    repo.write({used: WEB % "", unused: WEB % f"volumes: ['{source}:/files']" + rest})
+
+    warning, *_ = project.create(repo.folder, location="westus", pin=PIN).warnings
+
+    assert "the volume at /files of 'web'" in warning
+    assert "the service 'cache'" in warning
+    shutil.rmtree(repo.folder / "deploy")
+    files = re.findall(r"--file (\S+)", warning)
+    project.create(repo.folder, files, location="westus", pin=PIN)
+    assert list(list_web_volumes(repo)) == ["/files"]
+
+
+def test_an_unused_file_with_only_code_mounts_and_tools_gets_no_warning(repo):
+    text = WEB % "volumes: ['.:/app', '/app/node_modules']" + "  db: {image: adminer}"
+    repo.write({"compose.yaml": text, "compose.prod.yaml": WEB % ""})
+
+    chosen = [repo.folder / "compose.prod.yaml"]
+
+    assert list(compose_files.list_warnings(repo.folder, chosen)) == []
+
+
+@pytest.mark.parametrize(
+    ("keys", "ignored", "is_reported"),
+    [
+        ({}, "", True),
+        ({}, ".env", False),
+        ({"env_file": ".env"}, "", False),
+        ({"volumes": ["./.env:/app/.env:ro"]}, "", False),
+    ],
+)
+def test_a_service_that_loses_its_copy_of_dotenv_is_reported(
+    repo, keys, ignored, is_reported
+):
+    repo.write({".env": "KEY=1", ".dockerignore": ignored})
+
+    repo.adapt({"web": {"build": ".", **keys}})
+
+    assert ("env_file: .env" in str(repo.draft.changes.warnings)) == is_reported
+
+
+@pytest.mark.parametrize("mount", ["./.env:/app/.env", "./web.env:/app/.env:ro"])
+def test_a_clone_without_a_mounted_env_file_runs_init_and_the_tests(repo, mount):
+    repo.write({"compose.yaml": WEB % f"volumes: ['{mount}']"})
+
+    report = project.create(repo.folder, location="westus", pin=PIN)
+
+    assert "create this env_file" in str(report.missing)
+    assert list_web_volumes(repo) == {}
+    deployed = compose.load([repo.folder / "compose.yaml"], "app", environment={})
+    with pytest.raises(compose.ComposeError, match="does not exist"):
+        compose.attach_local_files(deployed)
+
+
+def test_a_new_override_file_publishes_port_80_again(repo):
+    repo.write({"compose.yaml": "services: {web: {build: ., ports: ['8000']}}"})
+    project.create(repo.folder, location="westus", pin=PIN)
+    (repo.folder / "deploy/compose.override.yaml").unlink()
+
+    assert project.create(repo.folder).entry_points == ["80/tcp of web"]

@@ -162,3 +162,21 @@ def test_a_second_run_names_the_shared_folders_inside_removed_code(repo):
 
     (warning,) = repo.adapt_again().changes.warnings
     assert "no longer shares ./media with" in warning
+
+
+@pytest.mark.parametrize(
+    ("command", "is_job"),
+    [
+        ("cp -r /app/build/. /static/", True),
+        ("sh -c 'chown -R 33 /static'", True),
+        ("sh -c 'cp -r /app/build/. /static/ && ./main'", False),
+    ],
+)
+def test_a_command_that_only_prepares_files_is_suggested_as_a_job(
+    repo, command, is_job
+):
+    front = {"image": "team/front", "command": command}
+
+    services = repo.adapt({"front": front, "web": {"image": "nginx"}})
+
+    assert services["front"].is_job == is_job
