@@ -10,11 +10,11 @@ import pulumi
 
 from azure_swarm import defaults, failures
 from azure_swarm.boot import host_names
-from azure_swarm.components import inputs, validators
+from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import notices, placement, release_record, storage
-from azure_swarm.engine_api import disk
+from azure_swarm.engine_api import disk, homes
 from azure_swarm.providers.swarm import sdk
 
 Labels = Mapping[Annotated[str, validators.label], str]
@@ -263,6 +263,7 @@ class SwarmCluster(pulumi.ComponentResource):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         _check(f"SwarmCluster '{name}'", args)
+        _refuse_early_drain(args)
         self.update = release_record.begin_update(name)
         failures.prevent_later_deletes(opts.parent if opts else None)
         managers = list(args["managers"])
@@ -341,11 +342,17 @@ class SwarmCluster(pulumi.ComponentResource):
             # change at a time. Pulumi deletes in reverse order.
             needs = [*prepared[host.host_name], self.swarm, *self.managers[-1:]]
             self.managers.append(self._create_node(host, "manager", needs))
-        for host in workers:
+        drained = args.get("drained", ())
+        for host in sorted(workers, key=lambda host: host.host_name in drained):
             needs = [*prepared[host.host_name], self.swarm, self.managers[0]]
+            if host.host_name in drained:
+                # Its tasks and traffic may need a host that this update adds or reactivates.
+                needs += [
+                    one for one, plan in self._planned.items() if not plan.drained
+                ]
             self._create_node(host, "worker", needs)
 
-        boots = dict(zip(self._planned, ready.values(), strict=True))
+        boots = {node: ready[node.pulumi_resource_name] for node in self._planned}
         self._joined: pulumi.Output[_Joined] = pulumi.Output.from_input(
             _wait_for_nodes(self, boots)
         )
@@ -554,6 +561,33 @@ async def _wait_for_nodes(
     urn = await cluster.urn.future()
     assert urn is not None
     return _Joined(nodes, pulumi.resource.DependencyResource(urn))
+
+
+def _refuse_early_drain(args: SwarmClusterArgs) -> None:
+    """Refuse to drain a manager whose substitute is not active in the previous state.
+
+    Managers change in a fixed order, and before the workers, so they cannot wait for it.
+    """
+    states = last_update.list_states(sdk.SwarmNode.token)
+    active = {one["host"] for one in states if one.get("availability") != "drain"}
+    drained = set(args.get("drained", ()))
+    managers = {host.host_name for host in args["managers"]}
+    workers = {host.host_name for host in args.get("workers", ())}
+    labels = args.get("labels", {})
+    for manager in sorted(managers & drained & active):
+        own = labels.get(manager, {}).items()
+        needed = {label for label in own if label[0] != homes.STORAGE_LABEL}
+        substitutes = [
+            host
+            for host in sorted((managers | workers) - drained)
+            if needed.issubset(labels.get(host, {}).items())
+        ]
+        if substitutes and active.isdisjoint(substitutes):
+            raise inputs.ComponentError(
+                f"Manager '{manager}' would be drained before '{substitutes[0]}' can take over "
+                "its tasks and traffic. Deploy the other changes first, and drain the manager "
+                "in a second update."
+            )
 
 
 def _check(owner: str, args: SwarmClusterArgs) -> None:

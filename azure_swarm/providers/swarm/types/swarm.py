@@ -11,6 +11,7 @@ from azure_swarm.engine_api.nodes import LocalState, Role, read_node
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.membership import (
+    evictions,
     membership,
     planner,
     quorum,
@@ -467,6 +468,7 @@ async def _check_change(
         moving,
         context.warn,
     )
+    await evictions.check(client, before, wanted, context.warn)
 
 
 def _read_mounts(inputs: Plain) -> Plain:

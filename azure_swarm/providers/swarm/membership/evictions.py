@@ -1,0 +1,46 @@
+"""Checks whether new labels or roles stop all tasks of a service at once.
+
+Swarm stops a task as soon as its node no longer suits it, regardless of `update_config`.
+"""
+
+from collections.abc import Callable
+
+from azure_swarm.engine_api import Service, homes
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.volumes import copies, data_loss
+
+
+async def check(
+    client: SwarmClient,
+    before: data_loss.Specs,
+    after: data_loss.Specs,
+    warn: Callable[[str], None],
+) -> None:
+    """Raise a `ResourceError` if such a service could move without downtime, and warn otherwise.
+
+    Services of the storage host are exempt, because they stop for a move of the data disk.
+    """
+    facts = await copies.read_swarm(client)
+    planned = data_loss.plan_nodes(facts.nodes, before, after)
+    for service in facts.services:
+        spec = Service(service)
+        # An interrupted update may have left tasks on hosts that no longer suit them anyway.
+        current = copies.list_suitable(spec.source, facts.nodes)
+        hosts = facts.answering.intersection(facts.list_running(service), current)
+        suitable = copies.list_suitable(spec.source, planned)
+        is_removed = client.planned_mounts and spec.name not in client.planned_mounts
+        if not hosts or not hosts.isdisjoint(suitable) or spec.is_job or is_removed:
+            continue
+        if any(f"labels.{homes.STORAGE_LABEL}" in rule for rule in spec.constraints):
+            continue
+        text = (
+            f"The new labels or role of {', '.join(sorted(hosts))} stop all tasks of service "
+            f"'{spec.name}' before new tasks start."
+        )
+        if spec.starts_first or not spec.is_single:
+            raise kit.ResourceError(
+                f"{text} Move the service in an earlier update: keep the old labels and roles, "
+                "add the new ones, and either change its placement constraints or drain its hosts."
+            )
+        warn(text)

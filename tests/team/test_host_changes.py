@@ -1,0 +1,83 @@
+"""A host that stays in the swarm gives up its tasks only when another host runs them."""
+
+import asyncio
+
+from tests.team.data_story import ON_WORKER, Story, service
+
+_ROLLING = {"replicas": 2, "update_config": {"order": "start-first", "monitor": "1s"}}
+_WEB = {"tier": "web"}
+_ON_LABEL = {"placement": {"constraints": ["node.labels.tier == web"]}}
+
+
+def _count_tasks(lab):
+    """Let new hosts boot slowly. Return a list of the number of web tasks after each change."""
+    machines = lab.machines["dev"]
+    boot, changed = machines.boot, machines.changed
+    counts = []
+
+    def boot_slowly(name, *arguments, **options):
+        booted = boot(name, *arguments, **options)
+        machines.all[name].booted_at = asyncio.get_running_loop().time() + 90
+        return booted
+
+    def count(what):
+        counts.append(len(lab.tasks("notes_web")))
+        return changed(what)
+
+    machines.boot, machines.changed = boot_slowly, count
+    return counts
+
+
+def test_a_worker_is_drained_after_its_substitute_has_joined(fast_lab):
+    story = Story(fast_lab, {"workers": "1"}, web=service(deploy=_ROLLING | ON_WORKER))
+    counts = _count_tasks(fast_lab)
+
+    story.ada.set("dev", workers="2", drainedHosts=["worker-0"])
+    story.up()
+    story.ada.set("dev", drainedHosts=["worker-1"])
+    story.up()
+
+    assert min(counts) == 2
+
+
+def test_a_manager_is_drained_only_once_another_host_is_active(fast_lab):
+    story = Story(fast_lab, web=service(deploy=_ROLLING))
+    counts = _count_tasks(fast_lab)
+
+    story.ada.set("dev", workers="1", drainedHosts=["manager-0"])
+    assert "drain the manager in a second update" in story.refuse()
+    story.ada.set("dev", drainedHosts=None)
+    story.up()
+    story.ada.set("dev", workers="2", drainedHosts=["manager-0"])
+    story.up()
+
+    assert min(counts) == 2
+
+
+def test_a_label_leaves_its_host_only_after_the_tasks(fast_lab):
+    settings = {"workers": "1", "hostLabels": {"worker-0": _WEB}}
+    story = Story(fast_lab, settings, web=service(deploy=_ROLLING | _ON_LABEL))
+    counts = _count_tasks(fast_lab)
+
+    story.ada.set("dev", workers="2", hostLabels={"worker-1": _WEB})
+    assert "stop all tasks of service 'notes_web'" in story.refuse()
+    both = {"worker-0": _WEB, "worker-1": _WEB}
+    story.ada.set("dev", hostLabels=both, drainedHosts=["worker-0"])
+    story.up()
+    story.ada.set("dev", hostLabels={"worker-1": _WEB}, drainedHosts=None)
+    story.up()
+
+    assert min(counts) == 2
+
+
+def test_a_label_may_leave_a_removed_service_and_a_task_that_stops_first(fast_lab):
+    story = Story(
+        fast_lab,
+        {"workers": "1", "hostLabels": {"worker-0": _WEB}},
+        web=service(deploy=_ROLLING | _ON_LABEL),
+        single=service(deploy=_ON_LABEL),
+    )
+
+    story.ada.set("dev", hostLabels={"manager-0": _WEB})
+
+    assert "stop all tasks of service 'notes_single'" in story.up(web=None)
