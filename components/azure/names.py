@@ -56,7 +56,8 @@ def make_global_name(
     backends. The subscription is read from the resource group's id, so the name is unknown in a
     preview that creates the group.
     """
-    organization = pulumi.get_organization()
+    # Pulumi's mocks have no organization by default.
+    organization = pulumi.get_organization() or "organization"
     stack = [pulumi.get_project(), pulumi.get_stack()]
 
     def derive(group_id: str, name: str) -> str:

@@ -15,7 +15,8 @@ def read_images(stack: str) -> copied_image.ImageSource:
     A failed `up` changes no outputs (`failures.prevent_deletes`), so they name no image
     that did not work.
     """
-    name = "/".join([pulumi.get_organization(), pulumi.get_project(), stack])
+    organization = pulumi.get_organization() or "organization"
+    name = "/".join([organization, pulumi.get_project(), stack])
     source = pulumi.StackReference("images-from", stack_name=name)
     return _make_source(make_title(stack), source.get_output)
 

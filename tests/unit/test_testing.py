@@ -3,6 +3,7 @@ and outputs.
 """
 
 import asyncio
+import subprocess
 import sys
 from typing import Any
 
@@ -179,3 +180,17 @@ def test_a_program_that_exits_in_an_output_does_not_end_the_next_one():
         testing.deploy(program)
 
     assert testing.deploy(_declare_group).outputs["name"] == "ours"
+
+
+def test_a_cluster_runs_under_the_mocks_of_pulumi_without_an_organization():
+    program = """
+import pulumi
+from azure_swarm import AccessOptions, Cluster, testing
+pulumi.runtime.set_mocks(testing.Mocks(preview=False))
+args = {"access_options": AccessOptions(operator_networks=("203.0.113.0/24",))}
+pulumi.runtime.test(lambda: Cluster("shop", args).registry.server.apply(print))()
+"""
+
+    server = subprocess.check_output([sys.executable, "-c", program], text=True)
+
+    assert server.endswith(".azurecr.io\n")
