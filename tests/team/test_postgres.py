@@ -2,6 +2,7 @@
 
 import pytest
 
+from azure_swarm.engine_api import Service
 from azure_swarm.providers.swarm.transport import image_configs
 from tests.doubles.postgres_image import HOME
 from tests.team.data_story import LARGER, ON_WORKER, PGDATA, UP, Story, service
@@ -25,6 +26,36 @@ def _build_from(story, base):
     story.ada.write("db/Dockerfile", f"FROM {base}\n")
     story.ada.write("db/version", base)
     return {"build": "db", "volumes": [_DATA]}
+
+
+def test_a_new_data_directory_needs_consent_to_start_empty(fast_lab):
+    story = Story(fast_lab, db=_make_database(17))
+    with story.keeping(PGDATA):
+        story.up(db=_make_database(17, environment={"PGDATA": f"{PGDATA}/"}))
+
+    refusal = story.refuse(db=_make_database(17, environment={"PGDATA": f"{PGDATA}/a"}))
+
+    assert f"would start an empty database at {PGDATA}/a" in refusal
+    story.accept_loss(refusal)
+    story.up()
+
+
+def test_a_promoted_image_is_not_combined_with_the_mount_of_the_next_version(fast_lab):
+    story = Story(fast_lab, web=service())
+    story.edit(db=_build_from(story, "postgres:17"))
+    promote = "promote --from test -s dev --yes"
+    for command in ("pulumi stack init test", f"{UP} -s test", promote):
+        story.ada.must(command)
+    fast_lab.image_volumes[Service(fast_lab.specs()["notes_db"]).image] = [PGDATA]
+    for stack in ("test", "dev"):
+        story.ada.set(stack, allowDataLoss=["notes_data"])
+    story.edit(db=_build_from(story, "postgres:18") | {"volumes": [f"new:{HOME}"]})
+    story.ada.must(f"{UP} -s test")
+
+    assert "PostgreSQL 17 on an anonymous volume" in story.refuse()
+
+    story.ada.must(promote)
+    assert fast_lab.running()["db"] == "postgres:18"
 
 
 def test_a_major_version_is_refused_before_a_copy_and_a_minor_update_runs(fast_lab):

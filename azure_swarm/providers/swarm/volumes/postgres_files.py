@@ -59,11 +59,12 @@ async def check(
     hosts = facts.list_used(live) if live else []
     if facts.silent & {*hosts, *facts.disk_hosts}:
         return
-    config = await asyncio.to_thread(image_configs.read, Service(spec).image, login)
-    server = postgres.find_server(spec, config or {})
+    image = Service(spec).image
+    config = await asyncio.to_thread(image_configs.read, image, login) or {}
+    server = postgres.find_server(spec, config)
     if server is None:
         return
-    _refuse_unmounted(name, server.directory, live, spec)
+    _refuse_unmounted(name, server, live, spec, config.get("Volumes") or ())
 
     with contextlib.suppress(HostUnreachable):
         versions = await _read_versions(client, facts, hosts, spec, staged)
@@ -78,23 +79,42 @@ async def check(
             raise kit.ResourceError(
                 f"Service '{name}' would run PostgreSQL {server.major}, which {conflict}."
             )
+        former = postgres.find_server(live, config) or server
+        if former.directory in versions and server.directory not in versions:
+            loss = data_loss.Loss(
+                mounts.locate(spec, former.directory).data,
+                f"Service '{name}' would start an empty database at {server.directory}. To "
+                f"keep the database at {former.directory}, undo the change of PGDATA",
+            )
+            data_loss.refuse([loss], client.options.allow_data_loss, data_loss.ignore)
 
 
 def _refuse_unmounted(
-    name: str, directory: str, live: ApiObject, spec: ApiObject
+    name: str,
+    server: postgres.Server,
+    live: ApiObject,
+    spec: ApiObject,
+    image_volumes: Collection[str],
 ) -> None:
-    """Refuse to move a volume away from the data directory that `PGDATA` names."""
+    """Refuse to move a volume away from the server's data directory."""
+    directory = server.directory
+    is_mounted = directory in mounts.index(spec)
+    if is_mounted or homes.is_ephemeral(spec, directory):
+        return
     is_lost = (
         mounts.locate(live, directory).data and not mounts.locate(spec, directory).mount
     )
-    if (
-        is_lost
-        and postgres.list_overrides(spec)
-        and not homes.is_ephemeral(spec, directory)
-    ):
+    if is_lost and postgres.list_overrides(spec):
         raise kit.ResourceError(
             f"Service '{name}' would store its database outside every volume, because "
             f"PGDATA is {directory}. Mount the volume there, or remove PGDATA."
+        )
+    was_named = mounts.index(live).get(directory, {}).get("Source")
+    if was_named and directory in image_volumes:
+        raise kit.ResourceError(
+            f"Service '{name}' would run PostgreSQL {server.major} on an anonymous volume at "
+            f"{directory}. Mount the volume there, or deploy the image that suits the new "
+            "mount. A promoted stack gets a built image only with 'promote'."
         )
 
 
