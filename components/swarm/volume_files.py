@@ -25,6 +25,7 @@ class VolumeFiles:
         self._path = _Path(path)
         self._inner = [one for one in map(_Path, mounted) if self._path in one.parents]
         self._build = model.builds[model.built_by.get(service, service)]
+        self._is_job = Service(model.services[service]).is_job
         self._context = self._build.context.resolve()
         self._dockerfile = self._context / self._build.dockerfile
         self._stage = dockerfiles.read_stage(self._build)
@@ -64,7 +65,10 @@ class VolumeFiles:
             files = [
                 file for file in files if file.name not in ("index.html", "index.php")
             ]
-        return any(map(_is_code, files))
+        # Elsewhere, an SQL file may be the seed of a database in the same folder.
+        is_migration = self._is_job or "migrat" in self._path.name
+        has_sql = any(file.suffix == ".sql" for file in files)
+        return (is_migration and has_sql) or any(map(_is_code, files))
 
     @property
     def may_be_generated(self) -> bool:

@@ -308,3 +308,18 @@ def test_a_stack_of_0_3_0_can_be_rolled_back_and_repaired(lab, tmp_path):
     _follow_advice(lab, ada)
 
     assert lab.running()["web"] == "v3"
+
+
+@pytest.mark.parametrize(("folder", "is_refused"), [("job", True), ("web", False)])
+def test_sql_files_are_code_in_a_job_and_seeds_elsewhere(fast_lab, folder, is_refused):
+    ada = _create(fast_lab, _APP)
+    ada.write(f"{folder}/Dockerfile", "FROM scratch\nCOPY sql /db\nVOLUME /db\n")
+    ada.write(f"{folder}/sql/1.sql", "a")
+    ada.commit()
+    ada.must(UP)
+    ada.write(f"{folder}/sql/2.sql", "b")
+    ada.commit()
+
+    result = ada.run(UP)
+
+    assert (bool(result.code), _REFUSAL in result.text) == (is_refused, is_refused)
