@@ -4,7 +4,7 @@ import asyncio
 import sys
 import threading
 import warnings
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from types import CoroutineType, TracebackType
 from typing import NoReturn
 
@@ -17,6 +17,7 @@ _EXPLAINED = 32
 
 The language host then adds no message of its own.
 """
+_CHECKS = "_checks_at_end"
 PREVENTED = "_prevents_deletes"
 """The attribute that marks a parent whose resources prevent deletes when they fail.
 
@@ -40,7 +41,7 @@ def print_alone() -> None:
 
     def register_and_explain(outputs: pulumi.Inputs) -> None:
         # Pulumi registers the outputs of a program in a `finally` block.
-        error = sys.exc_info()[1]
+        error = sys.exc_info()[1] or _find_late_refusal(root)
         if isinstance(error, Exception):
             _forget_declared()
         else:
@@ -50,6 +51,22 @@ def print_alone() -> None:
             sys.exit(_EXPLAINED)
 
     vars(root)["register_outputs"] = register_and_explain
+
+
+def check_at_end(check: Callable[[], str]) -> None:
+    """Refuse the update if `check` returns a message once the program has declared everything.
+
+    This does nothing in a provider of components, which does not see the whole program.
+    """
+    print_alone()
+    vars(pulumi.runtime.get_root_resource()).setdefault(_CHECKS, []).append(check)
+
+
+def _find_late_refusal(root: pulumi.Resource) -> pulumi.RunError | None:
+    for check in vars(root).get(_CHECKS, ()):
+        if message := check():
+            return pulumi.RunError(message)
+    return None
 
 
 def _forget_declared() -> None:

@@ -5,6 +5,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import TypeVar
 
 from azure_swarm import hints
+from azure_swarm.engine_api import Service
 from azure_swarm.releases import baselines, origins, versions
 
 Services = Mapping[str, versions.Version]
@@ -162,6 +163,8 @@ class Record:
     promotion: Promotion | None = None
     checkout: str = ""
     """The commit whose settings were deployed last. The images may be from another one."""
+    complete_checkout: str = ""
+    """The commit of the last update that neither failed nor kept the images; 0.3.0 has none."""
     deployed_with: str = ""
     """The version of azure-swarm that ran the last update; empty before 0.3.0."""
     platform: str = ""
@@ -220,6 +223,24 @@ class Record:
         if self.promotion and not self.promotion.is_complete:
             return commands.promote(self.promotion.stack)
         return commands.make("up")
+
+    def suggest_rerun(self, commands: hints.Hints, job: Service) -> str:
+        """Return the command that runs the released version of a one-off job; empty if none."""
+        application = get_application(job.name)
+        release = self.find(self.get_current(application))
+        recorded = self.services.get(job.name)
+        is_held = job.name in self.list_suspended() or not job.tasks.high
+        is_released = not recorded or versions.is_same_image(recorded.image, job.image)
+        if is_released and not is_held:
+            return commands.make("restart", SERVICE=job.name)
+        if not release or job.name not in release.services:
+            return ""
+        return commands.make(
+            "rollback",
+            RELEASE=str(release.number),
+            APPLICATION=application,
+            SERVICE=job.name,
+        )
 
     def list_unreleased(self) -> list[str]:
         """List the services whose unreleased image has outlasted its update's failure."""

@@ -14,6 +14,7 @@ from azure_swarm.boot import host_names
 from azure_swarm.components import last_update
 from azure_swarm.engine_api import Service, mounts
 
+_ATTACHMENT = "swarm:index:AttachedDisk"
 _AUTHORITY = "swarm:index:SshAuthority"
 _BALANCER = "azure-native:network:LoadBalancer"
 _DISK = "azure-native:compute:Disk"
@@ -95,6 +96,12 @@ def list_specs(name: str) -> list[Mapping[str, Any]]:
     """List the deployed specs of the named service, one for each cluster that runs it."""
     specs = [state.get("spec", {}) for state in last_update.find_states(_SERVICE, name)]
     return [spec for spec in specs if Service(spec).is_readable]
+
+
+def list_disk_volumes(name: str) -> list[str]:
+    """List the named service's volumes on a data disk, even if its swarm has been lost."""
+    places = last_update.list_states(_ATTACHMENT)
+    return [one for place in places for one in place.get("services", {}).get(name, ())]
 
 
 def index_mounts(name: str) -> dict[str, Mapping[str, Any]]:

@@ -629,6 +629,7 @@ class ComposeStack(pulumi.ComponentResource):
                 source=wanted.actual_source,
                 secret_parts=decision.secret_parts,
                 is_kept=bool(self._images.find_kept(service)),
+                is_job=view.is_job,
                 is_suspended=is_suspended,
                 hold=hold,
                 is_held=is_held,

@@ -40,6 +40,7 @@ class DeclaredService:
     secret_parts: Collection[str]
     is_kept: bool
     """Whether the service keeps its running image, whatever the checkout asks for."""
+    is_job: bool
     is_suspended: pulumi.Output[bool]
     hold: record.Hold | None
     is_held: pulumi.Output[bool]
@@ -226,6 +227,8 @@ class ReleaseRecord(pulumi.ComponentResource):
             if await failures.list_succeeded([service.resource]):
                 deployed[name] = await self._read_version(name, configs)
 
+        if not is_partial:
+            self._note_commit(deployed)
         if not declared:
             # Programs in other languages declare their applications later.
             stored.declared = []
@@ -234,7 +237,6 @@ class ReleaseRecord(pulumi.ComponentResource):
         else:
             self._note_failure(deployed)
         if not is_partial:
-            stored.checkout = self._checkout.commit
             stored.baseline = await self._choose_baseline()
         stored.deployed_with = azure_swarm.__version__
         earlier_tasks = asyncio.all_tasks()
@@ -242,6 +244,23 @@ class ReleaseRecord(pulumi.ComponentResource):
         if is_partial:
             # `stop_after_failure` must not end the program before the outputs are sent.
             await asyncio.wait(asyncio.all_tasks() - earlier_tasks)
+
+    def _note_commit(self, deployed: record.Services) -> None:
+        """Record the commits that a repair needs. Ignore a failure that changed only jobs."""
+        stored = self._update.record
+        services = self._update.services
+        has_succeeded = deployed.keys() == services.keys()
+        has_effect = any(
+            not any(map(version.is_same, stored.list_working(name)[:1]))
+            for name, version in deployed.items()
+            if not services[name].is_job
+        )
+        if has_succeeded and not self._update.keeps_images:
+            stored.complete_checkout = self._checkout.commit
+        elif stored.releases and not stored.complete_checkout:
+            stored.complete_checkout = stored.releases[-1].origin.commit
+        if has_succeeded or has_effect or not stored.checkout:
+            stored.checkout = self._checkout.commit
 
     def _record_checkouts(self) -> record.Origins:
         """Record and return the commit that each application's files are read from."""

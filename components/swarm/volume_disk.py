@@ -24,6 +24,8 @@ from azure_swarm.providers.swarm import sdk
 
 # The zone-redundant variant of each disk type, which Azure replicates across three zones.
 _ZONE_REDUNDANT = {"StandardSSD_LRS": "StandardSSD_ZRS", "Premium_LRS": "Premium_ZRS"}
+_DECLARED = "_data_disks"
+"""The attribute of the root stack resource that has the names of the program's data disks."""
 
 
 def find_host(hosts: Sequence[plans.HostPlan]) -> plans.HostPlan | None:
@@ -63,6 +65,54 @@ def refuse_empty_replacement(name: str, source: str, allowed: Sequence[str]) -> 
             f"prints. To start with empty volumes, set {wording.spell('allowDataLoss')} to "
             f"{json.dumps(lost)} for one update."
         )
+
+
+def _refuse_uncopied(
+    name: str,
+    services: Mapping[str, Sequence[str]],
+    cluster: swarm_cluster.SwarmCluster,
+) -> None:
+    """Raise a `ComponentError` if a lost service would return with other volumes than it had.
+
+    The provider compares and copies only the mounts of services that exist.
+    """
+    mounted = disk.collect_volumes(services)
+    for service, volumes in failover.find_attachment(name).get("services", {}).items():
+        has_run = cluster.update.record.list_working(service)
+        added = sorted({*services.get(service, ())} - {*volumes})
+        left = sorted({*volumes} - mounted - {*cluster.allow_data_loss})
+        if has_run and added and left and not present.list_specs(service):
+            raise inputs.ComponentError(
+                f"Service '{service}' has its newest files in {', '.join(left)}, but would be "
+                f"recreated with {', '.join(added)}. Mount the volumes that it last used, and "
+                "change them in a later update. To continue without those files, add "
+                f"{json.dumps(left)} to {wording.spell('allowDataLoss')} for one update."
+            )
+
+
+def _refuse_rename(name: str, args: "VolumeDiskArgs") -> None:
+    """Refuse a new, empty data disk if the program stops declaring a disk that has volumes."""
+    places = last_update.list_states(sdk.AttachedDisk.token)
+    existing = {place["diskId"].rpartition("/")[2] for place in places}
+    if not existing:
+        return
+    declared = vars(pulumi.runtime.get_root_resource()).setdefault(_DECLARED, set())
+    declared.add(name)
+
+    def find_refusal() -> str:
+        for old in filter(present.find_disk_gib, sorted(existing - declared)):
+            volumes = _list_stored(old)
+            if not set(volumes).issubset(args["cluster"].allow_data_loss):
+                return (
+                    f"The empty data disk '{name}' would replace '{old}', because a renamed "
+                    "cluster is a new cluster. Keep the old name. To start from a backup, set "
+                    f"{wording.spell('storageSource')}. To start with empty volumes, set "
+                    f"{wording.spell('allowDataLoss')} to {json.dumps(volumes)} for one update."
+                )
+        return ""
+
+    if name not in existing and not args.get("source"):
+        failures.check_at_end(find_refusal)
 
 
 def _list_lost(name: str) -> list[str]:
@@ -223,6 +273,9 @@ class VolumeDisk(pulumi.ComponentResource):
         former_hosts = failover.list_former_hosts(name, args["host"].host_name)
         allowed = args["cluster"].allow_data_loss
         creation = _choose_creation(name, args.get("source", ""), allowed)
+        _refuse_rename(name, args)
+        if present_gib:
+            _refuse_uncopied(name, args["services"], args["cluster"])
         facts = {"sizeGib": args["size_gib"]}
         super().__init__("azure-swarm:components:VolumeDisk", name, facts, opts)
 

@@ -56,9 +56,10 @@ def _find_deployed_source(service: str, path: str) -> str | None:
     """Return the source of a deployed mount: empty if it is anonymous, None if there is none."""
     if mount := present.index_mounts(service).get(path):
         return mount.get("Source") or ("" if mount.get("Type") == "volume" else None)
-    if present.list_specs(service) and image_volumes.may_be_anonymous(service, path):
-        return ""
-    return None
+    if present.list_specs(service):
+        return "" if image_volumes.may_be_anonymous(service, path) else None
+    name = mounts.make_volume_name(service, path)
+    return name if name in present.list_disk_volumes(service) else None
 
 
 def _is_from_image(mount: ApiObject) -> bool:

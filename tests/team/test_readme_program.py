@@ -200,3 +200,31 @@ def test_destroy_deletes_the_retained_disk_unless_the_cluster_is_protected(lab):
 
     assert re.search(r"Disk shop-volumes delete\[retain\]", destroyed.text)
     assert "/disks/shop-volumes" not in program.read_azure()
+
+
+@pytest.mark.parametrize(
+    "kind", ["fast_lab", pytest.param("lab", marks=pytest.mark.long)]
+)
+def test_a_renamed_cluster_needs_consent_to_lose_its_disk(request, kind):
+    program = Program(request.getfixturevalue(kind))
+    program.up()
+    records = program.lab._records.read_text()
+    program.edit(r'Cluster\(\s*"shop"', 'Cluster("store"')
+
+    refusal = program.up(fails=True)
+
+    assert program.lab._records.read_text() == records
+    program.add_input(
+        *re.search(r"(allow_data_loss) to (.*) for one", refusal).groups()
+    )
+    summary = program.ada.must("preview --summary").text
+    assert re.search(r"Delete +azure-native:compute:Disk", summary)
+
+
+def test_a_new_cluster_may_be_declared_before_the_existing_cluster(fast_lab):
+    program = Program(fast_lab)
+    program.up()
+
+    program.edit(r'(?s)shop = Cluster\(\s*"shop"(.*?\n\))', r'Cluster("west"\1\n\g<0>')
+
+    assert program.ada.pulumi("preview -s dev").code == 0

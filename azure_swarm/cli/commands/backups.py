@@ -1,6 +1,7 @@
 """List the backups, which are snapshots of the data disk."""
 
 from azure_swarm import operate, wording
+from azure_swarm.engine_api import disk
 from azure_swarm.operate.azure import backups
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
@@ -32,6 +33,9 @@ def run(stack: Stack, as_json: bool) -> int:
     # The snapshots of updates are deleted with the environment.
     newest = next((backup for backup in found if not backup.is_of_update), None)
     if newest and not as_json:
+        for volume in sorted(disk.collect_volumes(place["services"] if place else {})):
+            if backups.is_before_volume(stack, newest, volume):
+                print(f"\n{backups.advise_old_name(stack, newest, volume)}")
         print(
             "\nTo create a new environment or data disk from the newest backup, give it "
             f"{wording.spell('this setting')}:\n{wording.spell('storageSource')}: {newest.id}"

@@ -1,11 +1,13 @@
 """Update Pulumi's state to match the actual resources."""
 
+import contextlib
 import os
 
 from azure_swarm import operate
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import refreshes, repairs, runs
 from azure_swarm.operate.hosts import outage
+from azure_swarm.operate.releases import records
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
@@ -40,7 +42,12 @@ def run(stack: Stack, force: bool = False) -> int:
         return code
 
     with refreshes.forward_registries(stack):
-        return _refresh(stack, [repairs.EXCLUDE_BUILDS])
+        code = _refresh(stack, [repairs.EXCLUDE_BUILDS])
+    if not code and not force:
+        # This refresh may be the first step of a repair of the swarm.
+        with contextlib.suppress(kit.ResourceError):
+            records.check_age(stack)
+    return code
 
 
 def _refresh(stack: Stack, selection: list[str]) -> int:

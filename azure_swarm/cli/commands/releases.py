@@ -46,10 +46,7 @@ def run(stack: Stack, as_json: bool) -> int:
     print(
         messages.make_table(heads, table) or f"Stack {stack.name} has no release yet."
     )
-    # A change of hosts or settings is no release, so it may come from a later commit.
-    commit = "" if stored.released_alone else stored.checkout
-    if commit := commit or (listed[0].origin.commit if listed else ""):
-        print(f"The deployed commit, which the last update used, is {commit[:10]}.")
+    _show_commits(stored)
     for name, hold in sorted(stored.holds.items()):
         print(f"Service {name} is rolled back to release {hold.release}.")
     for name in left_alone:
@@ -69,6 +66,21 @@ def run(stack: Stack, as_json: bool) -> int:
             print(planner.suggest_rollback(goal, due))
     terminal.say(f"\n{verdicts.make(observation).make_line()}")
     return 0
+
+
+def _show_commits(stored: record.Record) -> None:
+    """Print the commits from which a repair releases no new code."""
+    released = stored.releases[-1].origin.commit if stored.releases else ""
+    # A change of hosts or settings is no release, so it may come from a later commit.
+    deployed = released if stored.released_alone else stored.checkout or released
+    complete = released if stored.released_alone else stored.complete_checkout
+    if deployed:
+        print(f"The deployed commit is {deployed[:10]}.")
+    if complete not in ("", deployed):
+        print(
+            "Its update failed or kept the images, so it may have unreleased code. "
+            f"The last complete commit is {complete[:10]}."
+        )
 
 
 def _make_row(release: record.Release) -> dict[str, Any]:

@@ -1,7 +1,7 @@
 """Restart a service by replacing its tasks."""
 
 from azure_swarm import operate
-from azure_swarm.engine_api import ApiObject, automation
+from azure_swarm.engine_api import ApiObject, Service, automation
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import tasks
 from azure_swarm.operate.hosts import data_guard, job_runs, restarts
@@ -23,7 +23,7 @@ def run(stack: Stack, service: str) -> int:
             text = await job_runs.plan_run(client, found["ID"])
         else:
             name = found["Spec"]["Name"]
-            _refuse_suspended(stack, name)
+            _refuse_suspended(stack, Service(found))
             await data_guard.refuse_loss(
                 stack, client.hosts, "a restart", lambda volume: volume.service == name
             )
@@ -62,12 +62,16 @@ def run(stack: Stack, service: str) -> int:
     return 0
 
 
-def _refuse_suspended(stack: Stack, name: str) -> None:
-    if name in release_state.read_record(stack.export).list_suspended():
-        lift = stack.hints.make("rollback", LIFT=True, SERVICE=name)
+def _refuse_suspended(stack: Stack, service: Service) -> None:
+    """Refuse a job that is rolled back or has no replicas, because a restart would not run it."""
+    stored = release_state.read_record(stack.export)
+    is_held = service.name in stored.list_suspended()
+    if is_held or (service.is_job and not service.tasks.high):
+        cause = "is rolled back" if is_held else "has zero replicas"
+        command = stored.suggest_rerun(stack.hints, service)
+        advice = f" To run its released version, run '{command}'." if command else ""
         raise operate.ToolError(
-            f"Service {name} is rolled back, and does not run until its source changes. "
-            f"To deploy it anyway, run '{lift}', and then '{stack.hints.make('up')}'."
+            f"Job {service.name} {cause}, so it does not run.{advice}"
         )
 
 

@@ -12,7 +12,7 @@ from azure_swarm.operate.azure import backups
 from azure_swarm.operate.deployment import outcomes
 from azure_swarm.operate.health import deployed
 from azure_swarm.operate.hosts import data_guard
-from azure_swarm.operate.stack import state
+from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import convergence
@@ -190,6 +190,7 @@ async def _refuse_strangers(
 async def _describe_later_jobs(stack: Stack, client: SwarmClient, since: str) -> str:
     """Return a paragraph for each one-off job that ran or was deployed after a time in UTC."""
     facts = await copies.read_swarm(client)
+    stored = release_state.read_record(stack.export)
     text = ""
     # Swarm forgets the tasks of a removed host, so the time in the state counts too.
     for name, modified in state.read_service_times(stack.export).items():
@@ -203,8 +204,8 @@ async def _describe_later_jobs(stack: Stack, client: SwarmClient, since: str) ->
         runs = [
             task["CreatedAt"] for task in facts.tasks if task["ServiceID"] == job["ID"]
         ]
-        if max(map(_make_stamp, [modified, *runs])) > _make_stamp(since):
-            command = stack.hints.make("restart", SERVICE=name)
+        command = stored.suggest_rerun(stack.hints, Service(job))
+        if command and max(map(_make_stamp, [modified, *runs])) > _make_stamp(since):
             text += (
                 f"\nJob {name} is newer than the restored files, and 'up' does not repeat it. "
                 f"If it migrates this data, run '{command}' after the restore."

@@ -59,7 +59,7 @@ def choose(available: Sequence[snapshots.Snapshot], name: str) -> snapshots.Snap
 
 def is_before_volume(stack: Stack, backup: snapshots.Snapshot, volume: str) -> bool:
     """True if an update added or renamed a volume after a backup was taken."""
-    added = state.read_volume_times(stack.export).get(volume, backup.created)
+    added = state.read_volume_times(stack.public.export).get(volume, backup.created)
     parse = datetime.datetime.fromisoformat
     return parse(backup.created) < parse(added)
 

@@ -190,12 +190,18 @@ def _list_services(
 
 def _describe_others(steps: Sequence[events.Step]) -> Iterator[screen.Row]:
     """Yield rows for all resources except hosts, images and services, grouped by type."""
+    deleted = [step.old_entry.get("id") for step in steps if step.operation == "delete"]
     groups = collections.defaultdict(list)
     for step in steps:
         is_host = state.is_our_machine(step.urn)
         if is_host or tokens.is_image_part(step) or step.token == tokens.SERVICE:
             continue
-        is_forgotten = step.operation == "delete" and step.is_retained
+        # Azure deletes a retained resource together with its resource group.
+        group_id, is_in_group, _ = str(step.old_entry.get("id")).partition(
+            "/providers/"
+        )
+        is_kept = step.is_retained and not (is_in_group and group_id in deleted)
+        is_forgotten = step.operation == "delete" and is_kept
         action = "forget" if is_forgotten else step.operation
         kind = "component" if step.is_component else step.token
         groups[action, kind, tuple(_list_properties(step))].append(step.name)

@@ -9,6 +9,7 @@ import dataclasses
 from collections.abc import Mapping
 
 from azure_swarm.engine_api import comparison
+from azure_swarm.operate import terminal
 from azure_swarm.operate.releases import history, surveys, swarm_list
 from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
@@ -56,6 +57,34 @@ def import_missing(stack: Stack) -> None:
         if view.swarm.managers:
             with contextlib.suppress(kit.ResourceError):
                 store(view, read(view, surveys.take(view)))
+
+
+def check_age(stack: Stack) -> None:
+    """Warn if the swarm knows a newer release than the state, as after the import of an export.
+
+    The state's promotion is then outdated, so mark it as unfinished: `up` keeps the images.
+    """
+    for view in stack.list_clusters():
+        stored = release_state.read_record(view.export)
+        if not stored.releases or not view.swarm.managers:
+            continue
+        listed = swarm_list.make_record(view.ask_swarm(swarm_list.read))
+        newest = listed.find(listed.newest)
+        known = stored.releases[-1]
+        if not newest or newest.number <= known.number:
+            continue
+        if newest.origin.time < known.origin.time:
+            # The list is from before format 4, and still has to be imported.
+            continue
+        effect = "'up' deploys your checkout, even if that code was rolled back since."
+        if stored.promotion:
+            stored.promotion = dataclasses.replace(stored.promotion, is_complete=False)
+            store(view, stored)
+            effect = "'up' keeps the running images until the next promotion."
+        terminal.log(
+            f"Warning: The state ends with release {known.number}, but the swarm lists release "
+            f"{newest.number}, commit {newest.origin.title}. {effect}"
+        )
 
 
 def _prepend(older: record.Record, stored: record.Record) -> record.Record:

@@ -4,7 +4,7 @@ import dataclasses
 from collections.abc import Collection, Mapping
 
 from azure_swarm import operate
-from azure_swarm.engine_api import databases
+from azure_swarm.engine_api import Service, databases
 from azure_swarm.operate.releases import history, records, surveys
 from azure_swarm.operate.stack import release_state
 from azure_swarm.operate.stacks import Stack
@@ -272,7 +272,10 @@ class Planner:
                 plan.jobs[name] = release
             return
 
-        is_suspended = name in self.record.list_suspended()
+        live = Service(self.survey.services[name])
+        # `up --keep-images` suspends a failed job without holding it.
+        is_idle = live.is_job and not live.tasks.high
+        is_suspended = is_idle or name in self.record.list_suspended()
         is_due = self._is_due(name, target) or (is_named and is_suspended)
         exemption = self._find_exemption(name, target)
         if is_due and exemption and not is_named:

@@ -1,0 +1,156 @@
+"""The runbooks, when the checkout or the state does not describe what ran before the outage."""
+
+import re
+
+import pytest
+
+from azure_swarm.engine_api import homes
+from tests.doubles import virtual_time
+from tests.team import one_source, outages, runbooks
+from tests.team.data_story import UP, Story, service
+
+_CENTURY = 36_500 * 86_400
+
+
+@pytest.fixture
+def hosts(fast_lab, monkeypatch):
+    return lambda: outages.Outages(fast_lab, monkeypatch)
+
+
+def _lose_swarm(hosts, checkout):
+    hosts.delete("manager-0")
+    runbook = runbooks.Runbook("All managers are lost", checkout)
+    runbook.skip(3)
+    return runbook
+
+
+def _back_up(checkout, volumes):
+    files = {name: folder.copy() for name, folder in volumes.disk.items()}
+    volumes.read_backup = lambda: files
+    checkout.must("backup")
+
+
+@pytest.mark.parametrize("version", ["typo", "v2"])
+def test_a_repair_does_not_deploy_the_files_of_an_update_that_changed_no_server(
+    fast_lab, hosts, version
+):
+    team = one_source.Team(fast_lab, db=service("/data"))
+    after_job = team.services["web"]["depends_on"]
+    team.edit("worker", depends_on=after_job)
+    team.release("v1")
+    team.edit("worker", command=["unreleased"])
+    team.edit("mailer", build=".", depends_on=after_job)
+    team.fail_migration("v2")
+    team.commit(version)
+    assert team.ada.run(UP).code
+    hosts().fill_disk()
+
+    runbooks.Runbook("The data disk is full", team.ada).finish()
+
+    assert "unreleased" not in repr(fast_lab.specs())
+
+
+def test_a_new_swarm_does_not_release_the_code_that_an_update_left_out(fast_lab, hosts):
+    team = one_source.Team(fast_lab)
+    team.release("v1")
+    team.commit("unreleased")
+    team.ada.must(f"{UP} --keep-images")
+
+    _lose_swarm(hosts(), team.ada).finish()
+
+    assert team.serving() == set(team.migrations) == {"v1"}
+
+
+def test_a_new_swarm_does_not_return_to_a_volume_that_a_failed_update_copied(
+    fast_lab, hosts
+):
+    story = Story(fast_lab, db=service("data:/data"), web=service())
+    story.edit(db=service("new:/data"), web=service(image="broken:1"))
+    assert story.ada.run(UP).code
+
+    with story.keeping():
+        refusal = _lose_swarm(hosts(), story.ada).fail_at(4)
+        assert "has its newest files in notes_new" in refusal
+        story.up(web=service())
+
+
+def test_a_service_that_has_never_run_may_change_its_volume(fast_lab):
+    story = Story(fast_lab, db=service("data:/data"))
+    story.ada.code("typo")
+    story.edit(web=service("first:/data", build="web"))
+    assert story.ada.run(UP).code
+
+    story.up(web=service("second:/data"))
+
+    assert homes.list_volumes(fast_lab.specs()["notes_web"]) == ["notes_second"]
+
+
+def test_a_new_swarm_mounts_the_image_volume_of_a_scaled_service(fast_lab, hosts):
+    fast_lab.image_volumes["app:1"] = ["/uploads"]
+    story = Story(fast_lab, web=service(image="app:1"))
+    placement = {"constraints": ["node.labels.storage == true"]}
+    story.up(web=service(image="app:1", deploy={"replicas": 2, "placement": placement}))
+
+    _lose_swarm(hosts(), story.ada).finish()
+
+    assert homes.list_volumes(fast_lab.specs()["notes_web"]) == ["notes_web.uploads"]
+
+
+@pytest.mark.parametrize(
+    ("failing", "command"),
+    [("", "rollback --yes"), ("bad", "status"), ("bad", f"{UP} --keep-images")],
+)
+def test_the_advice_after_a_restore_runs_the_released_migration(
+    fast_lab, monkeypatch, failing, command
+):
+    team = one_source.Team(fast_lab, db=service("/data"))
+    team.release("v1")
+    _back_up(team.ada, fast_lab.machines["dev"].volumes)
+    # The swarm's virtual clock must be ahead of the backup's real time.
+    format_time = virtual_time.format_time
+    monkeypatch.setattr(
+        virtual_time, "format_time", lambda ahead=0: format_time(ahead + _CENTURY)
+    )
+    team.release("v2")
+    team.fail_migration(failing)
+    team.commit("bad")
+    team.ada.run(UP)
+    team.ada.run(command)
+
+    team.follow(team.ada.run("restore notes_db.data --yes"), "rollback --release")
+
+    assert team.migrations == ["v1", "v2", "bad", "v2"]
+    assert "bad" not in team.serving()
+
+
+def test_a_volume_that_was_renamed_after_the_backup_is_restored(fast_lab, hosts):
+    story = Story(fast_lab, db=service("data:/data"))
+
+    with story.keeping():
+        _back_up(story.ada, story.volumes)
+        story.up(db=service("new:/data"))
+        hosts().delete_disk()
+        runbook = runbooks.Runbook("The environment was deleted", story.ada)
+        runbook.follow(through=2)
+        advice = re.search("'azure-swarm (restore .*)'", story.ada.must("backups").text)
+        runbook.follow(through=4)
+        command = advice[1].replace("OLD_NAME", "notes_data")
+        story.ada.must(f"{command} --yes", cloud=None)
+
+
+def test_an_old_export_does_not_undo_a_promotion(fast_lab):
+    team = one_source.Team(fast_lab, one_source.STACKS)
+    team.promote("v1")
+    export = team.ada.pulumi("stack export -s prod").text
+    team.promote("v2")
+    assert "The state ends" not in team.ada.must("refresh -s prod --yes").text
+    team.migrations.clear()
+    team.ada.write("deploy/state.json", export)
+    team.ada.must("pulumi stack import --file state.json -s prod")
+
+    assert "the swarm lists release 2" in team.ada.must("refresh -s prod --yes").text
+    update = team.ada.must(f"{UP} -s prod")
+
+    assert (team.serving("prod"), team.migrations) == ({"v2"}, [])
+    team.follow(update, "promote")
+    assert team.ada.must("status -s prod").stdout.startswith("Healthy.")
