@@ -120,3 +120,12 @@ def test_a_worker_is_not_asked_for_the_swarm(monkeypatch, tmp_path):
     mesh.publish(types.SimpleNamespace(get=requests.append))
 
     assert requests == []
+
+
+def test_a_file_without_a_namespace_is_not_entered(monkeypatch, tmp_path, capfd):
+    monkeypatch.setattr(mesh, "NAMESPACES", tmp_path)
+    (tmp_path / "lb_job").touch()
+
+    mesh._apply({}, "lb_job", "true")
+
+    assert capfd.readouterr().err == ""

@@ -13,6 +13,7 @@ host of the sandbox shares (docs/adr/sandbox.md).
 import dataclasses
 import http.client
 import json
+import os
 import pathlib
 import socket
 import subprocess
@@ -235,7 +236,7 @@ def _apply(applied: dict[str, str], namespace: str, script: str) -> None:
     a network's last task, Docker leaves a file without a namespace for up to a minute.
     """
     file = NAMESPACES / namespace
-    if not file.exists():
+    if not file.exists() or (namespace and not os.path.ismount(file)):
         return
     command = ["sh", "-eu"]
     state = script
