@@ -158,7 +158,8 @@ def warn_of_host_folders(project: model.Project) -> None:
             # The conversion refuses it.
             continue
         is_ours = f"{folder}/".startswith(f"{_OURS}/")
-        if folder in known or is_ours or homes.is_of_every_host(folder):
+        exists = homes.is_of_every_host(folder) and not folder.startswith("/tmp/")
+        if folder in known or is_ours or exists:
             continue
         known.add(folder)
         reason = (

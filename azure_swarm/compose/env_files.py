@@ -15,6 +15,7 @@ Values may be passwords, so each is a `SecretText`, and no message shows a part 
 """
 
 import collections
+import os
 import pathlib
 import re
 from collections.abc import Iterator, Mapping, MutableMapping
@@ -33,6 +34,7 @@ from azure_swarm.compose import (
 ABSENT = "AZURE_SWARM_ABSENT_ENV_FILES"
 """The variable with the paths of env files that a test does without, one a line."""
 
+_FILE_NAME = re.compile(r"\.env(\.\w+)*|.+\.env")
 _BLANK = r"\t\v\f\r \x85\xa0"
 _BETWEEN = re.compile(r"(?:\s|#[^\n]*)*")
 _NAME = re.compile(
@@ -125,6 +127,20 @@ def resolve(
 def is_excused(file: pathlib.Path, environment: Mapping[str, str]) -> bool:
     """True if the caller reads the compose files without this required env file."""
     return str(file) in environment.get(ABSENT, "").split("\n")
+
+
+def list_mounted(project: model.Project) -> Iterator[env_sources.Use]:
+    """List the other env files that services mount, which the loader does not read."""
+    known = {use.file for use in project.env_uses}
+    for service in project.services.values():
+        for volume in service.get("volumes", ()):
+            if isinstance(volume.get("source"), model.LocalPath):
+                file = pathlib.Path(volume["source"])
+                is_env_file = _FILE_NAME.fullmatch(file.name) and not os.path.isdir(
+                    file
+                )
+                if is_env_file and file not in known:
+                    yield env_sources.Use(file, project.options.stored.exists(file))
 
 
 def list_conflicts(

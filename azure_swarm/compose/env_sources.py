@@ -95,12 +95,12 @@ class StoredFiles:
 
 @dataclasses.dataclass
 class Use:
-    """One use of an env file: for `${NAME}`, or as the `env_file` of a service."""
+    """One use of an env file: for `${NAME}`, as a mount, or as the `env_file` of a service."""
 
     file: pathlib.Path
     exists: bool
     service: str = ""
-    """The service that gets all entries; empty if the file is used for `${NAME}`."""
+    """The service that gets all entries; empty unless the file is its `env_file`."""
     is_literal: bool = False
     """Whether quotes, comments and dollar signs are part of the values."""
     values: dict[str, str] = dataclasses.field(default_factory=dict, repr=False)

@@ -278,6 +278,7 @@ class _Loader:
         project.env_files = {
             use.file for use in self._env_uses if use.exists or use.service
         }
+        project.env_uses += env_files.list_mounted(project)
         return project
 
     def _add_variables(

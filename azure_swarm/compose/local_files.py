@@ -142,7 +142,7 @@ def _replace_mount(
     if source not in stored and not os.path.exists(source):
         if env_files.is_excused(source, project.options.environment):
             return []
-        is_env_file = "env" in source.name.split(".")[1:]
+        is_env_file = any(use.file == source for use in project.env_uses)
         raise errors.Refusal(
             "must name a file or folder that exists, or a named volume for data; "
             f"{source} does not exist.",

@@ -35,6 +35,16 @@ class StandIns:
         self.variables[name] = values.pop(0)
         return True
 
+    def explain(self, error: errors.ComposeError) -> str:
+        """Return a sentence to append to an error that no invented value has solved."""
+        if error.path not in self.untried:
+            return ""
+        name, _ = self.untried[error.path]
+        return (
+            f" This run does not know the variable {name}, and no placeholder fits. Set it in "
+            "the setting 'variables', or give it a default in the compose file."
+        )
+
     def _list_values(self, name: str, key: str) -> list[str]:
         # Too little memory and a wrong host name are refused later, under another key.
         if "mem" in key:
@@ -58,4 +68,5 @@ def supply(read: Callable[[Mapping[str, str]], _T]) -> _T:
             if not isinstance(cause, errors.ComposeError):
                 raise
             if not stand_ins.adjust(cause):
+                error.args = (f"{error}{stand_ins.explain(cause)}",)
                 raise

@@ -79,14 +79,16 @@ def _check_excluded_dotenv(
     is_used = file.is_file() or review.find_example(file)
     if not (is_copied and is_used and file in ignores.list_private(project)):
         return
-    has_env_file = any(use.service == name for use in project.env_uses)
+    has_env_file = any(
+        use.service == name and use.file == file for use in project.env_uses
+    )
     is_mounted = {"file": str(file)} in project.configs.values()
     added = ignores.plan_images(project, [file]).values()
     is_excluded = any(file.name in lines for lines in added)
     if is_excluded and not (has_env_file or is_mounted):
         path = os.path.relpath(file, project.directory)
         yield (
-            f"Built images no longer contain {path}. If a service reads that file itself, "
+            f"The image of '{name}' no longer contains {path}. If it reads that file itself, "
             f"add 'env_file: {path}' to the service, and run init again."
         )
 

@@ -32,7 +32,7 @@ def ask_git(folder: pathlib.Path, *arguments: str) -> str:
 
 def list_private(project: compose.Project) -> list[pathlib.Path]:
     """List the files with secrets and variables, also those that are not there yet."""
-    files = {project.directory / ".env", *project.env_files}
+    files = {project.directory / ".env", *(use.file for use in project.env_uses)}
     for secret in project.secrets.values():
         if source := secret.get("file") or secret.get("build_file"):
             files.add(pathlib.Path(source))

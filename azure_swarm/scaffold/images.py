@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 from collections.abc import Iterator, Mapping
+from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.compose import dockerfiles, dockerignore
@@ -60,10 +61,12 @@ def add_copies(
     folders = [*copies.values(), build.context] if build else list(copies.values())
     context = pathlib.Path(os.path.commonpath(folders))
     if build is None:
-        text = f"FROM {service.get('image')}"
+        text = f"FROM {_get_written(project, name, 'image')}"
         yield Entry(("services", name, "image"), None, tag=override.RESET)
     else:
-        text = _continue_dockerfile(build, context)
+        text = override.escape(_move_dockerfile(build, context))
+        if build.target:
+            text += f"\nFROM {_get_written(project, name, 'build', 'target')}"
         for key in sorted({"dockerfile", "target"} & service["build"].keys()):
             yield Entry((*path, key), None, tag=override.RESET)
     relative = os.path.relpath(context, project.directory)
@@ -75,17 +78,30 @@ def add_copies(
     owner = f"--chown={user} " if user else ""
     for target, folder in copies.items():
         paths = [os.path.relpath(folder, context), target]
-        lines.append(f"COPY {owner}{json.dumps(paths, ensure_ascii=False)}")
-    yield Entry((*path, "dockerfile_inline"), override.escape("\n".join(lines)))
+        copy = f"COPY {owner}{json.dumps(paths, ensure_ascii=False)}"
+        lines.append(override.escape(copy))
+    yield Entry((*path, "dockerfile_inline"), "\n".join(lines))
 
 
-def _continue_dockerfile(build: compose.Build, context: pathlib.Path) -> str:
-    """Return a Dockerfile's text for another context, ending in the stage that is built."""
+def _get_written(project: compose.Project, name: str, *keys: str) -> object:
+    """Return a service's value with its variables, which may differ between stacks."""
+    for document in reversed(project.files):
+        if written := document.get(("services", name, *keys)):
+            return written
+    # The value comes from `extends`.
+    value: Any = project.services[name]
+    for key in keys:
+        value = value.get(key)
+    return value
+
+
+def _move_dockerfile(build: compose.Build, context: pathlib.Path) -> str:
+    """Return a Dockerfile's text for another context."""
     text = dockerfiles.read_text(build)
     if context != build.context:
         # Docker 20.10 cannot build with additional contexts.
         text = dockerfiles.move_sources(text, os.path.relpath(build.context, context))
-    return f"{text}\nFROM {build.target}" if build.target else text
+    return text
 
 
 def check_owner(

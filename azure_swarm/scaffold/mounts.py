@@ -12,9 +12,22 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.compose import dockerfiles, local_files, local_folders, model
+from azure_swarm.compose import (
+    dockerfiles,
+    env_files,
+    local_files,
+    local_folders,
+    model,
+)
 from azure_swarm.engine_api import homes
-from azure_swarm.scaffold import choices, contents, images, local_mounts, override
+from azure_swarm.scaffold import (
+    choices,
+    contents,
+    ignores,
+    images,
+    local_mounts,
+    override,
+)
 from azure_swarm.scaffold.contents import Content
 from azure_swarm.scaffold.local_mounts import Mount
 from azure_swarm.scaffold.override import Entry
@@ -171,7 +184,7 @@ class _Rewrite:
             self._remove(mount.target, f"The image replaces the mount of '{path}'.")
             self._reasons.append("A release discards files written there.")
         elif mount.is_writable:
-            self._lines[mount.target] = override.escape(f"{path}:{mount.target}:ro")
+            self._lines[mount.target] = _make_read_only(self._lines[mount.target])
             self._reasons.append(f"The hosts get a read-only copy of '{path}'.")
 
     def _belongs_in_image(self, mount: Mount) -> bool:
@@ -227,18 +240,59 @@ class _Rewrite:
         project = self._project
         # A web server such as nginx serves the files, and does not run them.
         runs_code = self._build or self._service.get("command")
-        if not runs_code or any(use.service == self._name for use in project.env_uses):
-            return
-        for mount in self._code:
-            if any(mount.path.glob(".env*")) or (mount.path / "artisan").exists():
-                path = override.escape(local_mounts.show(project, mount.path / ".env"))
-                reason = (
-                    f"The image does not contain {path}, so the service gets that file's "
-                    "entries as environment variables."
+        for mount in self._code if runs_code else ():
+            file = mount.path / ".env"
+            is_used = any(mount.path.glob(".env*")) or (mount.path / "artisan").exists()
+            if not is_used or self._has_dotenv(mount, file):
+                continue
+            path = local_mounts.show(project, file)
+            if any(use.service == self._name for use in project.env_uses):
+                self.warnings.append(
+                    f"Service '{self._name}' no longer has {path}. If it reads that file "
+                    "itself, add it as the first entry of its env_file."
                 )
-                value = [{"path": path, "required": False}]
-                yield Entry(("services", self._name, "env_file"), value, reason)
-                return
+                continue
+            self._warn_of_overrides(file, path)
+            reason = (
+                f"The image does not contain {path}, so the service gets that file's "
+                "entries as environment variables."
+            )
+            value = [{"path": override.escape(path), "required": False}]
+            yield Entry(("services", self._name, "env_file"), value, reason)
+            return
+
+    def _has_dotenv(self, mount: Mount, file: pathlib.Path) -> bool:
+        """True if a `.env` is the service's `env_file`, or is committed and stays in its image."""
+        project = self._project
+        if any(
+            use.service == self._name and use.file == file for use in project.env_uses
+        ):
+            return True
+        is_committed = ignores.ask_git(mount.path, "ls-files", "--", file.name)
+        is_copied = images.contains(project, self._name, file, mount.locate(file))
+        return bool(is_committed) and (is_copied or not self._build)
+
+    def _warn_of_overrides(self, file: pathlib.Path, path: str) -> None:
+        """Warn of the values that took precedence over a `.env` that the application read."""
+        text = file.read_text("utf-8", errors="replace") if file.is_file() else ""
+        names = {name for name, _ in env_files.locate_dotenv_entries(text)}
+        in_image = images.read_stage(self._project, self._name).variables
+        rivals = [
+            f"the Dockerfile's {name}" for name in sorted(names & in_image.keys())
+        ]
+        rivals += sorted(one.name for one in file.parent.glob(".env.prod*"))
+        if rivals:
+            self.warnings.append(
+                f"The entries of {path} now override {', '.join(rivals)} in '{self._name}'. "
+                "After 'env import', remove or change those entries for each stack."
+            )
+
+
+def _make_read_only(written: object) -> object:
+    """Return a mount in its short or long form as read-only, keeping its variables."""
+    if isinstance(written, Mapping):
+        return {**written, "read_only": True}
+    return re.sub(r":[A-Za-z,]+$", "", str(written)) + ":ro"
 
 
 def _write_unchanged(project: compose.Project, volume: dict[str, Any]) -> object:

@@ -72,6 +72,7 @@ class _Reader:
                     case ("env_file", env_file) if env_file not in self.absent:
                         self.absent.append(env_file)
                     case _ if not self.invented.adjust(error):
+                        error.args = (f"{error}{self.invented.explain(error)}",)
                         raise
 
 

@@ -323,7 +323,7 @@ def _list_ingress_ports(spec: Mapping[str, Any]) -> set[int]:
     return {
         port["PublishedPort"]
         for port in ports
-        if port.get("PublishMode", "ingress") == "ingress"
+        if port.get("PublishMode", "ingress") == "ingress" and "PublishedPort" in port
     }
 
 

@@ -160,3 +160,15 @@ def test_storing_a_secrets_file_as_advised_restarts_nothing(lab):
     ada.must("up --yes")
 
     assert lab.tasks("notes_web") == tasks
+
+
+def test_a_mounted_env_file_is_imported_as_advised(fast_lab):
+    web = WEB | {"volumes": ["./web.env:/app/.env:ro"]}
+    ada = fast_lab.start({"web": web}, {"web.env": "KEY=MARKER"})
+
+    advice = re.search(r"azure-swarm (env import \S+)", ada.run("up --yes").text)
+    ada.must(advice[1])
+    ada.commit()
+
+    assert "MARKER" not in ada.clone("bob").must("up --yes").text
+    assert fast_lab.tasks("notes_web")

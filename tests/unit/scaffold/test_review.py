@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import subprocess
 
 import pytest
 import yaml
@@ -197,6 +198,7 @@ def test_a_clone_without_a_mounted_env_file_runs_init_and_the_tests(repo, mount)
     report = project.create(repo.folder, location="westus", pin=PIN)
 
     assert "create this env_file" in str(report.missing)
+    assert mount[1:].partition(":")[0] in report.appended[".gitignore"]
     assert list_web_volumes(repo) == {}
     deployed = compose.load([repo.folder / "compose.yaml"], "app", environment={})
     with pytest.raises(compose.ComposeError, match="does not exist"):
@@ -209,3 +211,62 @@ def test_a_new_override_file_publishes_port_80_again(repo):
     (repo.folder / "deploy/compose.override.yaml").unlink()
 
     assert project.create(repo.folder).entry_points == ["80/tcp of web"]
+
+
+@pytest.mark.parametrize(
+    "mount",
+    [
+        "./php.${MODE:-dev}.ini:/php.ini:rw,z",
+        {"type": "bind", "source": "./php.${MODE:-dev}.ini", "target": "/php.ini"},
+    ],
+)
+def test_variables_still_choose_a_file_a_stage_and_an_image(repo, mount):
+    repo.write({"php.dev.ini": "a", "php.prod.ini": "b"})
+    repo.write({"Dockerfile": "FROM x AS dev\nFROM x AS prod"})
+    build = {"context": ".", "target": "${MODE:-dev}"}
+    web = {"build": build, "volumes": [mount, ".:/app"]}
+    worker = {"image": "x:${MODE:-dev}", "volumes": [".:/app"]}
+    repo.adapt({"web": web, "worker": worker})
+
+    repo.write({".env": "MODE=prod"})
+
+    assert "php-prod" in str(repo.read()["web"].configs)
+    assert "\nFROM prod\n" in repo.model.builds["web"].dockerfile_inline
+    assert repo.model.builds["worker"].dockerfile_inline.startswith("FROM x:prod\n")
+
+
+def test_a_committed_dotenv_stays_a_file_of_defaults(repo):
+    repo.write({".env": "SECRET=changeme", ".dockerignore": ".git"})
+    subprocess.run(["git", "add", ".env"], cwd=repo.folder, check=True)
+
+    services = repo.adapt({"web": {"build": ".", "volumes": [".:/app"]}})
+
+    assert services["web"].environment == []
+
+
+@pytest.mark.parametrize(
+    ("keys", "warning"),
+    [
+        ({}, "override the Dockerfile's DATA"),
+        ({"env_file": "db.env"}, "no longer has ./.env"),
+    ],
+)
+def test_a_dotenv_that_changes_its_effect_is_reported(repo, keys, warning):
+    dockerfile = f"{repository.COPIES_ALL}ENV DATA=/data"
+    repo.write({".env": "DATA=/tmp", "db.env": "A=1", "Dockerfile": dockerfile})
+
+    repo.adapt({"web": {"build": ".", "volumes": [".:/app"], **keys}})
+
+    assert warning in str(repo.draft.changes.warnings)
+
+
+def test_a_variable_that_no_placeholder_suits_is_named(repo):
+    with pytest.raises(compose.ComposeError, match="does not know the variable MODE"):
+        repo.adapt({"web": {"build": ".", "volumes": ["./${MODE}.ini:/php.ini:ro"]}})
+
+
+@pytest.mark.parametrize(("folder", "is_missing"), [("/tmp", False), ("/tmp/db", True)])
+def test_a_host_has_tmp_but_not_its_subfolders(repo, folder, is_missing):
+    repo.adapt({"web": {"image": "x", "volumes": [f"{folder}:/sockets"]}})
+
+    assert ("on a host without" in str(repo.model.warnings)) == is_missing
