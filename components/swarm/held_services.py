@@ -16,7 +16,7 @@ from azure_swarm.components.swarm import (
     service_images,
 )
 from azure_swarm.compose import secret_texts
-from azure_swarm.engine_api import ApiObject, Service, automation
+from azure_swarm.engine_api import ApiObject, Service, automation, one_off_jobs
 from azure_swarm.releases import holds, record, versions
 
 
@@ -93,7 +93,7 @@ def decide(
             is_suspended = True
         elif not hold and images.find_kept(key) and _can_suspend(one.spec):
             # An older migration may fail on the schema that a failed one has left.
-            is_suspended = images.is_reverted(key)
+            is_suspended = images.has_failed_image(key)
         decisions[key] = Decision(
             wanted[key], secret_parts[key], hold, parts, is_held[key], is_suspended
         )
@@ -135,13 +135,13 @@ def _keeps_rejected(service: holds.Candidate, hold: record.Hold, kept: str) -> b
 
 def _can_suspend(spec: Service) -> bool:
     """True for a job that runs in an update, unless it gets zero replicas."""
-    return spec.is_job and not automation.find_schedule(spec.source)
+    return one_off_jobs.is_declared(spec) and not automation.find_schedule(spec.source)
 
 
 def _is_idle_job(stored: record.Record, service: holds.Candidate) -> bool:
     """True for a job that has zero replicas, although the user has not changed their number."""
     recorded = stored.services.get(service.name)
-    if not recorded or "replicas" in recorded.list_changes(service.version):
+    if recorded and "replicas" in recorded.list_changes(service.version):
         return False
     deployed = map(Service, present.list_specs(service.name))
     return service.spec.may_end and any(spec.tasks.high == 0 for spec in deployed)

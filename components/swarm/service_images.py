@@ -15,7 +15,7 @@ from azure_swarm.components import inputs, last_update
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import build_sources, env_values, swarm_cluster
-from azure_swarm.engine_api import Service, comparison
+from azure_swarm.engine_api import Service, comparison, one_off_jobs
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import record, versions
@@ -131,17 +131,23 @@ class ServiceImages:
         hold: record.Hold | None,
     ) -> tuple[pulumi.Input[str], pulumi.Input[Any] | None]:
         """Return the image that a service runs, and the credentials that pull it."""
-        kept = self.find_kept(service)
+        owner = service
+        if not (hold or self.find_kept(service)):
+            # A new service keeps the image of the service whose build it shares.
+            owner = self._model.built_by.get(service, service)
+        kept = self.find_kept(owner)
+        is_observed = True
         # A rollback leaves the rejected image in a job's spec.
         is_job = Service(self._model.services[service]).is_job
         if hold and (not kept or is_job or hold.is_suspended):
             kept = hold.target.image
+            is_observed = False
         if kept:
             image: pulumi.Output[str] = pulumi.Output.from_input(kept)
             if wanted.is_private:
                 image = self._require_registry(service, kept)
-            if not hold:
-                image = image.apply(lambda _: self._observe_kept(service)["image"])
+            if is_observed:
+                image = image.apply(lambda _: self._observe_kept(owner)["image"])
             return image, self._find_login(kept)
         if not wanted.is_private:
             return wanted.source, self._find_login(wanted.source)
@@ -184,12 +190,16 @@ class ServiceImages:
         # The image of a failed job is not part of any release.
         # `_observe_kept` cannot see that failure once the job's tasks are gone with their node.
         working = stored.list_working(name)
-        if deployed.is_job and name in stored.failed and working:
+        if one_off_jobs.is_declared(deployed) and name in stored.failed and working:
             return working[0].image
         return deployed.image
 
-    def is_reverted(self, service: str) -> pulumi.Output[bool]:
-        """True if the kept image replaces the image with which a job has failed."""
+    def has_failed_image(self, service: str) -> pulumi.Input[bool]:
+        """True if a job has failed with an image that has never succeeded."""
+        stored = self._update.record
+        name = self._model.services[service]["Name"]
+        if stored.releases and name in stored.failed and not stored.list_working(name):
+            return True
         return self._observe_kept(service).apply(
             lambda found: not versions.is_same_image(found["image"], found["current"])
         )
@@ -216,7 +226,15 @@ class ServiceImages:
             pulumi.InvokeOptions(provider=self._cluster.provider),
         )
         stated = {"image": kept, "current": self._get_deployed(service).image}
-        return {**stated, **(found or {})}
+        images = {**stated, **(found or {})}
+        is_outdated = not versions.is_same_image(images["image"], kept)
+        if is_outdated and name in self._update.record.holds:
+            # The service's values and ports were chosen for the image in the state.
+            failures.explain(
+                f"Service '{name}' is rolled back, but the state does not have its running "
+                f"image. Run '{env_values.make_hints().make('refresh')}', and repeat this update."
+            )
+        return images
 
     def _require_registry(self, service: str, image: str) -> pulumi.Output[str]:
         """Return an earlier image, or fail the update if its private registry is being replaced."""

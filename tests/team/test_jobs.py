@@ -272,3 +272,50 @@ def test_a_registry_that_refuses_a_refresh_causes_no_restart(fast_lab, machine):
     checkout.must("up --yes")
 
     assert (fast_lab.specs(), fast_lab.tasks("notes_web")) == before
+
+
+@pytest.mark.parametrize("is_new", [True, False])
+def test_keeping_images_suspends_a_new_job_and_a_job_without_a_job_mode(
+    fast_lab, is_new
+):
+    team = Team(fast_lab, web=WEB | {"build": "."})
+    job = team.services.pop("migrate") | {"restart": "no", "entrypoint": ["exit 0"]}
+    team.ada.compose(team.services | ({} if is_new else {"migrate": job}))
+    team.release("v1")
+    team.edit("migrate", **job)
+    team.fail_migration("v2")
+    team.commit("v2")
+    assert team.ada.run("up --yes").code
+    team.migrations.clear()
+
+    team.ada.must(KEEP_IMAGES)
+    team.ada.must(KEEP_IMAGES)
+    team.release("v3")
+
+    assert team.migrations == ["v3"]
+
+
+def test_a_new_service_keeps_the_image_of_the_build_that_it_shares(fast_lab):
+    team = Team(fast_lab)
+    team.edit("web", image="app")
+    team.release("v1")
+    team.edit("mailer", image="app", depends_on=["web"], deploy=FAST)
+    team.fail_migration("v2")
+    team.commit("v2")
+    assert team.ada.run("up --yes").code
+
+    team.ada.must(KEEP_IMAGES)
+
+    assert fast_lab.running()["mailer"] == "v1"
+
+
+def test_keeping_images_does_not_undo_an_interrupted_rollback(fast_lab):
+    team = Team(fast_lab)
+    team.release("v1", "v2")
+    with kills.Kill(lambda: fast_lab.running()["web"] == "v1"):
+        team.ada.run("rollback --yes")
+
+    team.follow(team.ada.run(KEEP_IMAGES), "refresh")
+    team.ada.must(KEEP_IMAGES)
+
+    assert fast_lab.running()["web"] == "v1"

@@ -83,6 +83,8 @@ async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
             )
             success = one_off_jobs.get_last_success(tasks if has_one_task else [])
             kept = success.image or arguments["released"]
+        elif has_failed and one_off_jobs.is_declared(spec) and not spec.is_job:
+            kept = arguments["released"]
         else:
             kept = spec.image if tasks and has_other_image(live, image) else image
         # The program has chosen the credentials for the registry of `image`.
