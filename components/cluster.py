@@ -694,7 +694,9 @@ class Cluster:
             "site_options": self._site_options,
             "address": self.ingress.address,
         }
-        return prerequisites.Sites(f"{self._prefix}sites", args, self._opts)
+        parts = prerequisites.Sites(f"{self._prefix}sites", args, self._opts)
+        self._applications.keep_reachable(parts.change.list_leaving(parts.routes))
+        return parts
 
     def _create_applications(
         self,

@@ -1,6 +1,7 @@
 """The record of what a cluster should run: its releases, rollbacks and promotion."""
 
 import dataclasses
+import pathlib
 from collections.abc import Collection, Mapping, Sequence
 from typing import TypeVar
 
@@ -29,6 +30,12 @@ class Release:
     previous: Mapping[str, int] = dataclasses.field(default_factory=dict)
     """For each application that it changed, the release that ran before; 0 for none."""
     applications: Origins = dataclasses.field(default_factory=dict)
+    held: Sequence[str] = dataclasses.field(default_factory=list)
+    """The services that were rolled back, and so had older code than their compose files."""
+    later_files: Mapping[str, Mapping[str, str]] = dataclasses.field(
+        default_factory=dict
+    )
+    """For each application, the `Origin.files` of the last update that changed no service."""
 
     @property
     def title(self) -> str:
@@ -43,6 +50,12 @@ class Release:
     def get_origin(self, application: str) -> origins.Origin:
         """Return an application's commit, or the project's commit if it was not recorded."""
         return self.applications.get(application, self.origin)
+
+    def matches_files(self, application: str, project: pathlib.Path) -> bool:
+        """True if a checkout has compose files with which this release has been deployed."""
+        later = origins.Origin(files=self.later_files.get(application, {}))
+        is_later = bool(later.files) and later.matches_files(project)
+        return is_later or self.get_origin(application).matches_files(project)
 
     @property
     def images(self) -> dict[str, str]:
@@ -307,11 +320,24 @@ class Record:
             released,
             previous,
             applications or {},
+            sorted(self.holds),
         )
         self.released_alone = only
         self.releases = [*self.releases, release][-_KEPT:]
         for application in changed:
             self.rolled_back.pop(application, None)
+
+    def confirm(self, application: str, checkout: origins.Origin) -> None:
+        """Record that a checkout gives an application the services of the running release."""
+        release = self.find_running()
+        if not release or select(self.holds, application):
+            return
+        files = dict(release.later_files)
+        if checkout.files != release.get_origin(application).files:
+            files[application] = checkout.files
+        held = [name for name in release.held if get_application(name) != application]
+        confirmed = dataclasses.replace(release, held=held, later_files=files)
+        self.releases[self.releases.index(release)] = confirmed
 
     def _forget_failure(self, application: str) -> None:
         """Clear an application's failed update, and any rollback that only undid that update."""

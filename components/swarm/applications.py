@@ -2,7 +2,7 @@
 
 import dataclasses
 import json
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 import pulumi
@@ -107,6 +107,17 @@ class Applications:
                     )
         for warning in warnings:
             pulumi.warn(warning)
+
+    def keep_reachable(self, services: Collection[str]) -> None:
+        """Leave services on the proxies' network, although the declared routes do not use them."""
+        for model in self.models.values():
+            for spec in model.services.values():
+                if spec["Name"] in services:
+                    spec.update(_add_proxy_network(Service(spec)))
+                    pulumi.warn(
+                        f"Service '{spec['Name']}' stays on the proxies' network until its "
+                        "routes have changed. The update after that restarts it."
+                    )
 
     def refuse_tags(self) -> None:
         """Reject images that are not pinned to a digest.
@@ -279,17 +290,21 @@ def join_proxies(
     The services have no alias on that network, so a short name such as `web` never resolves
     to another application's service. Each gets a label with the ports that routes lead to.
     """
-    target = f"net:{sites.NETWORK}"
     ports = routing.index_ports(json.dumps({"http": routes.http}))
     for model in models.values():
         for spec in model.services.values():
-            service = Service(spec)
-            targets = [network["Target"] for network in service.networks]
-            if service.name in routes.services and target not in targets:
-                networks = [*service.networks, {"Target": target}]
-                spec.update(service.copy_with("Networks", networks))
-            label = ports.get(service.name, "")
+            if spec["Name"] in routes.services:
+                spec.update(_add_proxy_network(Service(spec)))
+            label = ports.get(spec["Name"], "")
             spec.update(versions.replace_backend_ports(spec, label))
+
+
+def _add_proxy_network(service: Service) -> Mapping[str, Any]:
+    """Return a service's spec with the reverse proxies' network."""
+    target = f"net:{sites.NETWORK}"
+    if any(network["Target"] == target for network in service.networks):
+        return service.source
+    return service.copy_with("Networks", [*service.networks, {"Target": target}])
 
 
 def list_published_ports(models: Mapping[str, compose.StackSpec]) -> list[int]:

@@ -337,6 +337,9 @@ class ReleaseRecord(pulumi.ComponentResource):
         declared = kept.intersection(stored.declared).union(deployed)
         only = self._update.request.application
         stored.add(origin, services, applications, only, unfinished)
+        if not (self._update.keeps_images or stored.promotion):
+            for application, checkout in checkouts.items():
+                stored.confirm(application, checkout)
         stored.unreleased |= unreleased
         stored.declared = sorted(declared)
         stored.platform = self._platform

@@ -4,12 +4,12 @@ from unittest import mock
 
 import pytest
 
-from azure_swarm.engine_api import rollout_status, routing
+from azure_swarm.engine_api import Service, rollout_status, routing
 from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.releases import versions
 from tests.doubles import memory_tasks
 from tests.team import outages, proxy
-from tests.team.lab import FAST
+from tests.team.lab import FAST, WEB
 
 _URL = "https://web.acme.com"
 _PLAIN_UP = "up -s dev --yes --skip-preview"
@@ -468,3 +468,68 @@ def test_a_first_forwardauth_is_announced_and_outlasts_a_failed_successor(fast_l
     assert "notes_auth" in str(kept)
     assert "notes_login" not in str(kept)
     assert "notes_auth" not in str(proxy.read_file(fast_lab))
+
+
+_PROMOTE = "promote --from test -s prod --yes"
+
+
+def test_a_promotion_does_not_expose_code_that_its_source_has_rolled_back(fast_lab):
+    ada = start_prod(fast_lab)
+    commit(ada, "v2")
+    ada.must("up -s test --yes")
+    ada.must("rollback -s test --yes")
+    commit(ada, "v2", wiki="v2")
+    ada.must("up -s test --yes")
+
+    ada.must(_PROMOTE)
+
+    assert fast_lab.running("prod")["web"] == "v1"
+    assert proxy.request(fast_lab, f"{_URL}/a", "prod")[1] == _LOGIN
+
+
+def test_a_promotion_applies_routes_that_were_tested_without_a_release(fast_lab):
+    ada = start_prod(fast_lab)
+    commit(ada, "v2")
+    ada.must("up -s test --yes")
+    ada.write(
+        "compose.yaml", f"# A comment\n{(ada.folder / 'compose.yaml').read_text()}"
+    )
+    ada.commit()
+    ada.must("up -s test --yes")
+
+    ada.must(_PROMOTE)
+
+    assert proxy.request(fast_lab, f"{_URL}/a", "prod")[1] == set()
+
+
+def test_code_behind_another_service_keeps_its_route_and_its_protection(any_lab):
+    ada = start(any_lab, private="/a")
+    networks = Service(any_lab.specs()["notes_web"]).networks
+
+    def deploy(code, image, private=None):
+        front = {"image": image, "labels": site("web", private=private)["labels"]}
+        ada.compose({"web": WEB, "front": front | {"deploy": FAST}})
+        ada.code(code)
+        ada.commit()
+        return ada.run("up --yes").code, *proxy.request(any_lab, f"{_URL}/a")
+
+    assert deploy("v1", "broken:1", "/a") == (1, "notes_web:80", _LOGIN)
+    assert Service(any_lab.specs()["notes_web"]).networks == networks
+    assert deploy("v1", "nginx:1", "/a") == (0, "notes_front:80", _LOGIN)
+    assert deploy("broken", "nginx:1") == (1, "notes_front:80", _LOGIN)
+    assert deploy("v2", "nginx:1") == (0, "notes_front:80", set())
+    assert len(Service(any_lab.specs()["notes_web"]).networks) == len(networks) - 1
+
+
+def test_a_login_service_stays_while_kept_routes_need_it(any_lab):
+    ada = start(any_lab)
+    commit_login(ada, "auth", "v1")
+    ada.must("up --yes")
+    ada.code("v2")
+    ada.compose({"web": site("web")})
+
+    assert "'notes_auth' cannot be removed" in ada.run("up --keep-images --yes").text
+
+    assert any_lab.tasks("notes_auth")
+    ada.must("up --yes")
+    assert "notes_auth" not in any_lab.specs()

@@ -53,6 +53,10 @@ def make_promotion(
         for known in source_record.releases
         for version in known.services.values()
     }
+    root = stack.project.folder.resolve()
+    edited = [
+        one for one in release.applications if not release.matches_files(one, root)
+    ]
     return record.Promotion(
         stack=source.name,
         release=release.number,
@@ -66,9 +70,8 @@ def make_promotion(
         sources={digests[one]: _identify(digests[one], codes, stored) for one in built},
         tested_ports={
             name: version.backend_ports
-            for application, origin in release.applications.items()
-            if not origin.matches_files(stack.project.folder.resolve())
-            for name, version in record.select(release.services, application).items()
+            for name, version in release.services.items()
+            if name in release.held or record.get_application(name) in edited
         },
     )
 

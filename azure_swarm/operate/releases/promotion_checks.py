@@ -30,7 +30,7 @@ def check_checkout(
         # An update that changes no service makes no release, but has tested its commit too.
         tested = [commit, *(stored.checkouts.get(name, ()) if is_running else ())]
         subject = f"commit {commit[:10] or 'unknown'} of release {release.number}"
-        has_files = origin.matches_files(root)
+        has_files = release.matches_files(name, root)
         if any(origins.contains_commit(folder, one) for one in tested):
             if not has_files:
                 warnings.append(

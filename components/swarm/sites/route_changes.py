@@ -8,13 +8,14 @@ from typing import Any
 
 import pulumi
 
-from azure_swarm import compose, failures
+from azure_swarm import compose, failures, sites
 from azure_swarm.components import last_update
 from azure_swarm.components.host import present
 from azure_swarm.components.swarm import secret_values, swarm_cluster
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import routing
 from azure_swarm.providers.swarm import sdk
+from azure_swarm.releases import record
 from azure_swarm.sites import transition
 
 
@@ -33,6 +34,15 @@ class RouteChange:
         data = secret_values.fill_data(model.configs["sites"]["Data"], model.outputs)
         encoded: pulumi.Output[str] = pulumi.Output.from_input(data)
         self._declared = encoded.apply(lambda text: base64.b64decode(text).decode())
+
+    def list_leaving(self, routes: sites.Routes) -> set[str]:
+        """List the services that a remaining site needs only until its routes have changed."""
+        hosts = {site.name for site in routes.sites}
+        used = set()
+        for route in _parse(self._recorded) if self._recorded else ():
+            if route.hosts & hosts:
+                used |= routing.list_services(json.dumps([route.backend, route.steps]))
+        return used.difference(routes.services)
 
     async def protect(self, network_id: str) -> str:
         """Add the declared protection, and then return the ID that routed services wait for."""
@@ -84,12 +94,7 @@ class RouteChange:
             return self._recorded or declared
         update = self._cluster.update
         declared = routing.move_ports(declared, update.kept_ports)
-        held = {
-            name
-            for name in services.keys() & update.services.keys()
-            if name in update.with_earlier_code
-            or await update.services[name].is_held.future()
-        }
+        held = await self._list_older(services)
         if not held or not (live := await self._read()):
             return declared
 
@@ -100,7 +105,34 @@ class RouteChange:
                 "access control from its current code. They change with the first update "
                 "of all applications in which it has its new code."
             )
-        return _combine(live, declared, exposed) if exposed else declared
+        if not exposed:
+            return declared
+        routes = _combine(live, declared, exposed)
+        removed = update.record.services.keys() - update.services.keys()
+        for name in sorted(removed & routing.list_services(routes)):
+            failures.explain(
+                f"Service '{name}' cannot be removed, because the kept routes need it. Keep it "
+                f"in the compose file until the new code of {', '.join(sorted(exposed))} runs."
+            )
+        return routes
+
+    async def _list_older(self, routed: Collection[str]) -> set[str]:
+        """List the routed services whose requests may reach older code than the checkout has.
+
+        A service without a route may get requests from any routed service of its application.
+        """
+        update = self._cluster.update
+        older = set()
+        for name, service in update.services.items():
+            siblings = record.select(
+                dict.fromkeys(routed), record.get_application(name)
+            )
+            if service.is_job or not siblings:
+                continue
+            is_kept = name in update.with_earlier_code or await service.is_held.future()
+            if is_kept or not await failures.list_succeeded([service.resource]):
+                older.update([name] if name in routed else siblings)
+        return older
 
     async def _read(self) -> str:
         args = {"preview": pulumi.runtime.is_dry_run()}
