@@ -5,6 +5,7 @@ import pathlib
 import posixpath
 import re
 
+from azure_swarm import lookups
 from azure_swarm.compose import dockerfiles, errors, local_folders, model
 
 _WILDCARDS = {"**": "(.*/)?", "**/": "(.*/)?", "*": "[^/]*", "?": "[^/]"}
@@ -130,6 +131,13 @@ def warn_of_private_files(project: model.Project) -> None:
                 advice = f"add the line '{escape(path)}' to {file}"
                 if dockerfiles.is_copied(project, context, path):
                     advice = f"remove it from the Dockerfile's COPY, and then {advice}"
+                is_env_file = content == _PRIVATE[".env"]
+                if is_env_file and lookups.git(context, "ls-files", "--", path):
+                    # Symfony does not start without its committed defaults.
+                    advice = (
+                        "keep passwords out of this committed file, or exclude it once "
+                        "the build does not need it and each service that reads it mounts it"
+                    )
                 reason = f"can copy {path} into the image, with {content}; {advice}"
                 project.warn(("services", name, "build"), reason)
 

@@ -2,6 +2,7 @@
 
 import glob
 import os
+import pathlib
 import re
 from collections.abc import Iterator
 
@@ -29,7 +30,10 @@ def list_warnings(application: trial.Application) -> list[str]:
             build.context / build.dockerfile, application.project.directory
         )
         warnings += _check_sources(build, shown)
-        warnings += _check_dotenv(build, shown)
+        private = ignores.list_private(application.project)
+        for file in (".env", ".env.local", ".env.production"):
+            if file == ".env" or (build.context / file).resolve() in private:
+                warnings += _check_dotenv(build, shown, build.context / file)
         warnings += _check_excluded_dotenv(application, name, build)
         warnings += _check_sqlite(application.model, name, build)
         warnings += _check_output(application.model, name)
@@ -51,9 +55,10 @@ def _check_sources(build: compose.Build, dockerfile: str) -> Iterator[str]:
         )
 
 
-def _check_dotenv(build: compose.Build, dockerfile: str) -> Iterator[str]:
+def _check_dotenv(
+    build: compose.Build, dockerfile: str, file: pathlib.Path
+) -> Iterator[str]:
     """Warn if a frontend's build would read variables from a .env that stays on the laptop."""
-    file = build.context / ".env"
     model = file if file.is_file() else review.find_example(file)
     if model is None or ignores.ask_git(build.context, "ls-files", "--", file.name):
         return
@@ -63,8 +68,8 @@ def _check_dotenv(build: compose.Build, dockerfile: str) -> Iterator[str]:
     )
     if has_build_step and (unset := [name for name in names if name not in build.args]):
         yield (
-            f"The build of {dockerfile} does not get {', '.join(unset)}, because .env is not "
-            "sent to the builder. Declare each with ARG, and set it in build.args."
+            f"The build of {dockerfile} does not get {', '.join(unset)}, because {file.name} "
+            "is not sent to the builder. Declare each with ARG, and set it in build.args."
         )
 
 
@@ -75,7 +80,10 @@ def _check_excluded_dotenv(
     project = application.project
     file = (build.context / ".env").resolve()
     copies = dockerfiles.read_stage(build).copies
-    is_copied = any(not copy.source.parts for copy in copies)
+    # The inline Dockerfiles of `init` replace a mount, which has its own check.
+    is_copied = not build.dockerfile_inline and any(
+        not one.source.parts for one in copies
+    )
     is_used = file.is_file() or review.find_example(file)
     if not (is_copied and is_used and file in ignores.list_private(project)):
         return

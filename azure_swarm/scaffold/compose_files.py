@@ -16,6 +16,7 @@ _NAME = re.compile(
     r"(.*[._-])?(docker-)?compose([._-].*)?\.ya?ml|(local|prod(uction)?|staging)\.ya?ml"
 )
 _PRODUCTION = re.compile(r"(^|[/._-])prod(uction)?[/._-]")
+_BASE = re.compile(r"(^|[._-])(base|common)[._-]")
 _DEPLOYMENT = re.compile(r"[._-]deploy[._-]")
 _OVERRIDE = re.compile(r"(docker-)?compose\.override\.ya?ml")
 _SERVICES = re.compile(r"^(services|include)\s*:", re.MULTILINE)
@@ -77,12 +78,21 @@ def _find_default(folder: pathlib.Path) -> pathlib.Path | None:
 
 def choose(root: pathlib.Path, ask: choices.Ask) -> list[pathlib.Path]:
     """Return the compose files of a folder's application, in the order in which to merge them."""
+    candidates = list_candidates(root)
+    production = _list_production(root, candidates)
+    pairs = [
+        [base, file]
+        for file in production
+        for base in candidates
+        if base.parent == root and _is_merged_by_command(base, file)
+    ]
+    if len(pairs) == 1:
+        return pairs[0]
+
     default = _find_default(root)
     if default is None:
         return [_choose_without_default(root)]
 
-    candidates = list_candidates(root)
-    production = _list_production(root, candidates)
     # A file in a subfolder may belong to another part of the repository.
     siblings = [file for file in production if file.parent == root]
     if len(siblings) == 1:
@@ -138,26 +148,32 @@ def _combine(
 def _is_merged_by_command(default: pathlib.Path, production: pathlib.Path) -> bool:
     """True if a tracked file passes both files to Compose, with options or in COMPOSE_FILE."""
     separator = r"""([\s\\"']+(-f|--file)[\s="']+|:)[./]*"""
-    usage = re.escape(default.name) + separator + re.escape(production.name)
+    path = os.path.relpath(production, default.parent)
+    usage = rf"(?<![\w.-]){re.escape(default.name)}{separator}{re.escape(path)}"
     # The line before a match may be the start of a continued command.
     lines = ignores.ask_git(default.parent, "grep", "-hIF", "-B1", production.name)
     return bool(re.search(usage, lines))
 
 
 def list_warnings(root: pathlib.Path, chosen: Sequence[pathlib.Path]) -> Iterator[str]:
-    """Warn of the services and volumes that only an unused default or override file has."""
-    default = _find_default(root)
-    unused = [default] if default and default not in chosen else []
-    if list(chosen) == [default]:
-        unused = _list_overrides(root)
-    for file in unused:
-        if omitted := _list_omitted(chosen, file):
-            merged = [file, *chosen] if file == default else [*chosen, file]
-            options = " ".join(f"--file ./{one.name}" for one in merged)
+    """Warn of the services and volumes that only a file that production may need has."""
+    candidates = [file for file in list_candidates(root) if file not in chosen]
+    bases = [
+        file
+        for file in candidates
+        if file == _find_default(root) or _BASE.search(file.name)
+    ]
+    layers = []
+    if not _list_production(root, chosen):
+        layers = [*_list_overrides(root), *_list_production(root, candidates)]
+    for file in [*bases, *layers]:
+        if file not in chosen and (omitted := _list_omitted(chosen, file)):
+            merged = [file, *chosen] if file in bases else [*chosen, file]
+            options = " ".join(f"--file ./{one.relative_to(root)}" for one in merged)
             yield (
-                f"./{file.name} is not deployed, and only that file has {', '.join(omitted)}. "
-                "A release deletes files that are not in a volume. If production needs "
-                f"that file, delete the created files, and run init with: {options}"
+                f"./{file.relative_to(root)} is not deployed, and only that file has "
+                f"{', '.join(omitted)}. If production needs that file, delete the created "
+                f"files, and run init with: {options}"
             )
 
 

@@ -119,8 +119,9 @@ def _is_wanted(
     """True if a build may need a private file, so that excluding the file could break it."""
     lines = {line.strip() for line in _read_lines(file)}
     exceptions = lines & {f"!{path}", f"!/{path}"}
-    # Symfony and Vite read a committed .env, which `COPY . .` brings along.
-    is_committed = path == ".env" and ask_git(context, "ls-files", "--", path)
+    # Symfony and Vite read a committed .env or .env.production, which `COPY . .` brings along.
+    is_dotenv = os.path.basename(path).startswith(".env")
+    is_committed = is_dotenv and ask_git(context, "ls-files", "--", path)
     is_copied = dockerfiles.is_copied(project, context, path)
     return bool(exceptions or is_committed or is_copied)
 

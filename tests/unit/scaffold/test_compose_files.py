@@ -50,6 +50,18 @@ def choose(repo, files):
             [BASE, PROD],
         ),
         ({BASE: WITH_DB, PROD: WHOLE, "README": f"-f {BASE} up\n-f {PROD} up"}, [PROD]),
+        (
+            {
+                "compose.base.yaml": WITH_DB,
+                PROD: WHOLE,
+                "up": f"compose.base.yaml -f {PROD}",
+            },
+            ["compose.base.yaml", PROD],
+        ),
+        (
+            {BASE: WITH_DB, f"a/{PROD}": PART, "up": f"{BASE} -f a/{PROD}"},
+            [BASE, f"a/{PROD}"],
+        ),
         ({BASE: WITH_DB, PROD: WHOLE, OVERRIDE: PART}, [BASE, PROD]),
         ({BASE: WHOLE, "compose.products.yaml": WHOLE}, [BASE]),
         ({BASE: WHOLE, OVERRIDE: PART}, [BASE]),

@@ -12,7 +12,7 @@ import yaml
 from azure_swarm import compose, scaffold
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.engine_api import Service
-from azure_swarm.scaffold import compose_files, project, review
+from azure_swarm.scaffold import compose_files, ignores, project, review
 from tests.unit.scaffold import repository
 
 PIN = "git+https://example.org/azure-swarm.git@1234567"
@@ -144,6 +144,8 @@ WEB = "services:\n  web: {build: ., ports: ['80:80'], %s}\n"
     ("used", "unused", "source"),
     [
         ("compose.prod.yaml", "compose.yaml", "files"),
+        ("compose.prod.yaml", "compose.base.yaml", "files"),
+        ("compose.yaml", "ops/compose.prod.yaml", "files"),
         ("compose.yaml", "compose.override.yaml", "./files"),
     ],
 )
@@ -242,6 +244,28 @@ def test_a_committed_dotenv_stays_a_file_of_defaults(repo):
     services = repo.adapt({"web": {"build": ".", "volumes": [".:/app"]}})
 
     assert services["web"].environment == []
+    assert "keep passwords out of this committed file" in str(repo.model.warnings)
+    assert "add the line '.env'" not in str(repo.model.warnings)
+
+
+@pytest.mark.parametrize("path", ["backend/.env", ".env.production"])
+def test_a_committed_env_file_stays_in_the_build_context(repo, path):
+    repo.write({path: "A=1"})
+    subprocess.run(["git", "add", path], cwd=repo.folder, check=True)
+    repo.adapt({"web": {"build": ".", "env_file": path}})
+
+    plan = ignores.plan_images(repo.draft.application.project, [repo.folder / path])
+
+    assert plan == {repo.folder / ".dockerignore": []}
+
+
+def test_a_frontend_that_loses_its_production_variables_is_reported(repo):
+    dockerfile = f"{repository.COPIES_ALL}RUN npm run build"
+    repo.write({".env.production": "NEXT_PUBLIC_API=a", "Dockerfile": dockerfile})
+
+    repo.adapt({"web": {"build": ".", "env_file": ".env.production"}})
+
+    assert "does not get NEXT_PUBLIC_API" in str(repo.draft.changes.warnings)
 
 
 @pytest.mark.parametrize(
