@@ -389,6 +389,8 @@ class ComposeStack(pulumi.ComponentResource):
             self._describe_running()
             return
 
+        for key, spec in model.services.items():
+            self._cluster.host_change.check(f"{name}_{key}", spec)
         update.add_application(model)
         if model.reading:
             notes.report_once(model.reading, self)

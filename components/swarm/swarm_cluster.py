@@ -9,12 +9,17 @@ from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_che
 import pulumi
 
 from azure_swarm import defaults, failures
-from azure_swarm.boot import host_names
-from azure_swarm.components import inputs, last_update, validators
+from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import notices, placement, release_record, storage
-from azure_swarm.engine_api import disk, homes
+from azure_swarm.components.swarm import (
+    host_changes,
+    notices,
+    placement,
+    release_record,
+    storage,
+)
+from azure_swarm.engine_api import disk
 from azure_swarm.providers.swarm import sdk
 
 Labels = Mapping[Annotated[str, validators.label], str]
@@ -263,7 +268,6 @@ class SwarmCluster(pulumi.ComponentResource):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         _check(f"SwarmCluster '{name}'", args)
-        _refuse_early_drain(args)
         self.update = release_record.begin_update(name)
         failures.prevent_later_deletes(opts.parent if opts else None)
         managers = list(args["managers"])
@@ -273,6 +277,7 @@ class SwarmCluster(pulumi.ComponentResource):
         super().__init__("azure-swarm:components:SwarmCluster", name, facts, opts)
         self._args = args
         self.allow_data_loss = args.get("allow_data_loss", ())
+        self.service_names = list(args.get("mounts", ()))
         update_settings = self._configure_updates(args)
         notices.suggest_latest_defaults(self.defaults)
 
@@ -352,6 +357,10 @@ class SwarmCluster(pulumi.ComponentResource):
                 ]
             self._create_node(host, "worker", needs)
 
+        planned = {
+            node.pulumi_resource_name: plan for node, plan in self._planned.items()
+        }
+        self.host_change = host_changes.HostChange(name, planned)
         boots = {node: ready[node.pulumi_resource_name] for node in self._planned}
         self._joined: pulumi.Output[_Joined] = pulumi.Output.from_input(
             _wait_for_nodes(self, boots)
@@ -502,14 +511,7 @@ class SwarmCluster(pulumi.ComponentResource):
             args["availability"] = "drain"
         node = sdk.SwarmNode(name, args, self.make_options(self, depends_on))
 
-        logical_name = host_names.strip_generation(name)
-        self._planned[node] = plans.HostPlan(
-            logical_name,
-            role,
-            size="",
-            labels=labels or {},
-            drained=drained,
-        )
+        self._planned[node] = host_changes.make_plan(args)
         return node
 
 
@@ -561,33 +563,6 @@ async def _wait_for_nodes(
     urn = await cluster.urn.future()
     assert urn is not None
     return _Joined(nodes, pulumi.resource.DependencyResource(urn))
-
-
-def _refuse_early_drain(args: SwarmClusterArgs) -> None:
-    """Refuse to drain a manager whose substitute is not active in the previous state.
-
-    Managers change in a fixed order, and before the workers, so they cannot wait for it.
-    """
-    states = last_update.list_states(sdk.SwarmNode.token)
-    active = {one["host"] for one in states if one.get("availability") != "drain"}
-    drained = set(args.get("drained", ()))
-    managers = {host.host_name for host in args["managers"]}
-    workers = {host.host_name for host in args.get("workers", ())}
-    labels = args.get("labels", {})
-    for manager in sorted(managers & drained & active):
-        own = labels.get(manager, {}).items()
-        needed = {label for label in own if label[0] != homes.STORAGE_LABEL}
-        substitutes = [
-            host
-            for host in sorted((managers | workers) - drained)
-            if needed.issubset(labels.get(host, {}).items())
-        ]
-        if substitutes and active.isdisjoint(substitutes):
-            raise inputs.ComponentError(
-                f"Manager '{manager}' would be drained before '{substitutes[0]}' can take over "
-                "its tasks and traffic. Deploy the other changes first, and drain the manager "
-                "in a second update."
-            )
 
 
 def _check(owner: str, args: SwarmClusterArgs) -> None:

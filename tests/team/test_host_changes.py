@@ -1,7 +1,11 @@
 """A host that stays in the swarm gives up its tasks only when another host runs them."""
 
 import asyncio
+from unittest import mock
 
+import pytest
+
+from azure_swarm.components.swarm import applications
 from tests.team.data_story import ON_WORKER, Story, service
 
 _ROLLING = {"replicas": 2, "update_config": {"order": "start-first", "monitor": "1s"}}
@@ -41,11 +45,13 @@ def test_a_worker_is_drained_after_its_substitute_has_joined(fast_lab):
 
 
 def test_a_manager_is_drained_only_once_another_host_is_active(fast_lab):
-    story = Story(fast_lab, web=service(deploy=_ROLLING))
+    story = Story(
+        fast_lab, {"hostLabels": {"manager-0": _WEB}}, web=service(deploy=_ROLLING)
+    )
     counts = _count_tasks(fast_lab)
 
     story.ada.set("dev", workers="1", drainedHosts=["manager-0"])
-    assert "drain the manager in a second update" in story.refuse()
+    assert "drain in a second update" in story.refuse()
     story.ada.set("dev", drainedHosts=None)
     story.up()
     story.ada.set("dev", workers="2", drainedHosts=["manager-0"])
@@ -81,3 +87,46 @@ def test_a_label_may_leave_a_removed_service_and_a_task_that_stops_first(fast_la
     story.ada.set("dev", hostLabels={"manager-0": _WEB})
 
     assert "stop all tasks of service 'notes_single'" in story.up(web=None)
+
+
+@pytest.mark.parametrize(
+    ("constraint", "change"),
+    [
+        (
+            "node.labels.tier == web",
+            {"hostLabels": {"manager-0": _WEB, "worker-0": _WEB}},
+        ),
+        ("node.role == manager", {"managers": "3"}),
+    ],
+)
+def test_a_substitute_must_already_suit_the_services_of_a_manager(
+    fast_lab, constraint, change
+):
+    web = service(deploy=_ROLLING | {"placement": {"constraints": [constraint]}})
+    story = Story(
+        fast_lab, {"workers": "1", "hostLabels": {"manager-0": _WEB}}, web=web
+    )
+
+    story.ada.set("dev", drainedHosts=["manager-0"], **change)
+
+    assert "drain in a second update" in story.refuse()
+
+
+def test_components_without_a_cluster_keep_the_last_host_of_a_service(fast_lab):
+    story = Story(fast_lab, {"workers": "1"}, web=service(deploy=ON_WORKER))
+    story.ada.set("dev", workers="0")
+
+    # Only `Cluster` runs this check.
+    with mock.patch.object(applications.Applications, "check_fit"):
+        assert "would have no host left" in story.refuse()
+        story.up(web=service())
+
+
+def test_a_service_that_avoids_the_storage_host_is_not_evicted(fast_lab):
+    placement = {"constraints": ["node.labels.storage != true"]}
+    web = service(deploy=_ROLLING | {"placement": placement})
+    story = Story(fast_lab, {"workers": "1", "storageHost": "manager-0"}, web=web)
+
+    story.ada.set("dev", storageHost="worker-0")
+
+    assert "stop all tasks of service 'notes_web'" in story.refuse()

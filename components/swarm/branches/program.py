@@ -8,7 +8,12 @@ import pulumi
 import pulumi_docker as docker
 
 from azure_swarm.components.registry import container_image
-from azure_swarm.components.swarm import compose_stack, release_record, swarm_cluster
+from azure_swarm.components.swarm import (
+    compose_stack,
+    host_changes,
+    release_record,
+    swarm_cluster,
+)
 from azure_swarm.components.swarm.branches import isolation
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import record
@@ -42,6 +47,7 @@ class _RunningSwarm(swarm_cluster.SwarmCluster):
         }
         self.provider = sdk.Provider("swarm", connection)
         self.managers = []
+        self.host_change = host_changes.HostChange("swarm", {})
         self.platform = place.platform
         self.deleted_with = None
         self.update = release_record.Update(record.Record())

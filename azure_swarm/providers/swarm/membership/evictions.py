@@ -5,10 +5,12 @@ Swarm stops a task as soon as its node no longer suits it, regardless of `update
 
 from collections.abc import Callable
 
-from azure_swarm.engine_api import Service, homes
+from azure_swarm.engine_api import Service, constraints, homes
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import copies, data_loss
+
+_STORAGE = f"node.labels.{homes.STORAGE_LABEL}"
 
 
 async def check(
@@ -32,7 +34,8 @@ async def check(
         is_removed = client.planned_mounts and spec.name not in client.planned_mounts
         if not hosts or not hosts.isdisjoint(suitable) or spec.is_job or is_removed:
             continue
-        if any(f"labels.{homes.STORAGE_LABEL}" in rule for rule in spec.constraints):
+        rules = filter(None, map(constraints.parse, spec.constraints))
+        if any(rule.key == _STORAGE and rule.equal for rule in rules):
             continue
         text = (
             f"The new labels or role of {', '.join(sorted(hosts))} stop all tasks of service "
@@ -40,7 +43,8 @@ async def check(
         )
         if spec.starts_first or not spec.is_single:
             raise kit.ResourceError(
-                f"{text} Move the service in an earlier update: keep the old labels and roles, "
-                "add the new ones, and either change its placement constraints or drain its hosts."
+                f"{text} First deploy the new hosts and labels beside the old ones. Then change "
+                "the service's placement constraints, drain its hosts, or remove it. Change the "
+                "old labels and roles last."
             )
         warn(text)

@@ -1,0 +1,71 @@
+"""Refuses to drain or remove the only hosts that can run a deployed service."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from azure_swarm.boot import host_names
+from azure_swarm.components import inputs, last_update
+from azure_swarm.components.host import plans
+from azure_swarm.components.swarm import placement
+from azure_swarm.engine_api import Service, disk
+from azure_swarm.providers.swarm import sdk
+
+Nodes = Mapping[str, plans.HostPlan]
+"""The roles, labels and availability of nodes, by host name."""
+
+
+def make_plan(node: Mapping[str, Any]) -> plans.HostPlan:
+    """Return the inputs or outputs of a `SwarmNode` in the form that placement checks need."""
+    return plans.HostPlan(
+        host_names.strip_generation(node["host"]),
+        node["role"],
+        size="",
+        labels=node.get("labels") or {},
+        drained=node.get("availability") == "drain",
+    )
+
+
+class HostChange:
+    """The change from a swarm's nodes in the previous state to its planned nodes."""
+
+    def __init__(self, swarm: str, planned: Nodes) -> None:
+        own = {*planned, *last_update.find(sdk.Swarm.token, swarm).get("nodes", ())}
+        nodes = last_update.list_states(sdk.SwarmNode.token)
+        self._before = {
+            one["host"]: make_plan(one) for one in nodes if one.get("host") in own
+        }
+        self._after = planned
+
+    def check(self, resource: str, spec: Mapping[str, Any]) -> None:
+        """Raise a `ComponentError` if a service would be without a host, even for a while."""
+        service = Service(spec)
+        deployed = Service(last_update.find(sdk.Service.token, resource).get("spec"))
+        is_serving = deployed.is_readable and service.tasks.high and not service.is_job
+        if self._before == self._after or not is_serving or disk.follows(spec):
+            return
+        if not _list_suitable(service, self._after):
+            if _list_suitable(service, self._before) and not service.is_daemon:
+                raise inputs.ComponentError(
+                    f"Service '{service.name}' would have no host left to run on. Keep an "
+                    "active host that suits its placement constraints, or change them."
+                )
+            return
+
+        current = _list_suitable(deployed, self._before)
+        drained = {host for host, plan in self._after.items() if plan.drained}
+        if not current or not current.issubset(drained):
+            return
+        # A worker is drained after the other nodes have changed, but before the services.
+        waits = any(self._after[host].role == "worker" for host in current)
+        if not (waits and _list_suitable(deployed, self._after)):
+            raise inputs.ComponentError(
+                f"Service '{service.name}' would stop, because {', '.join(sorted(current))} "
+                "would be drained before another host can run it. Deploy the other changes "
+                "first, and drain in a second update."
+            )
+
+
+def _list_suitable(service: Service, nodes: Nodes) -> set[str]:
+    return {
+        host for host, plan in nodes.items() if placement.can_run(service.source, plan)
+    }
