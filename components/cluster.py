@@ -37,7 +37,7 @@ from azure_swarm.components.swarm import (
     swarm_cluster,
     volume_disk,
 )
-from azure_swarm.components.swarm.sites import built_in, prerequisites
+from azure_swarm.components.swarm.sites import built_in, prerequisites, route_changes
 from azure_swarm.compose import env_sources
 from azure_swarm.engine_api import ApiObject, Service, disk, homes
 from azure_swarm.releases import baselines, record, requests
@@ -685,18 +685,19 @@ class Cluster:
         return volume_disk.VolumeDisk(self._disk_name, args, self._opts)
 
     def _create_sites(self) -> prerequisites.Sites | None:
-        if self._applications.routes is None or self.ingress is None or self._baseline:
+        name = f"{self._prefix}sites"
+        if routes := self._applications.routes:
+            self._applications.keep_reachable(route_changes.list_leaving(name, routes))
+        if routes is None or self.ingress is None or self._baseline:
             return None
         args: prerequisites.SitesArgs = {
             "cluster": self.swarm,
-            "routes": self._applications.routes,
+            "routes": routes,
             "model": self._applications.models[sites.APPLICATION],
             "site_options": self._site_options,
             "address": self.ingress.address,
         }
-        parts = prerequisites.Sites(f"{self._prefix}sites", args, self._opts)
-        self._applications.keep_reachable(parts.change.list_leaving(parts.routes))
-        return parts
+        return prerequisites.Sites(name, args, self._opts)
 
     def _create_applications(
         self,

@@ -533,3 +533,30 @@ def test_a_login_service_stays_while_kept_routes_need_it(any_lab):
     assert any_lab.tasks("notes_auth")
     ada.must("up --yes")
     assert "notes_auth" not in any_lab.specs()
+
+
+def test_the_login_service_of_a_failed_release_stays_while_routes_need_it(fast_lab):
+    ada = start(fast_lab)
+    commit_login(ada, "auth", "v1")
+    ada.code("broken")
+    assert ada.run("up --yes").code
+    commit(ada, "v1")
+
+    assert "'notes_auth' cannot be removed" in ada.run("up --keep-images --yes").text
+
+    ada.must("up --yes")
+    assert proxy.request(fast_lab, _URL) == ("notes_web:80", set())
+
+
+@pytest.mark.long
+def test_one_application_keeps_the_network_that_postponed_routes_need(lab):
+    ada = start(lab)
+    commit_login(ada, "auth", "v1")
+    ada.must("up --yes")
+    networks = Service(lab.specs()["notes_auth"]).networks
+    ada.compose({"web": site("web"), "auth": {"build": "auth", "deploy": FAST}})
+    ada.must("up --keep-images --yes")
+
+    ada.must("up notes --yes")
+
+    assert Service(lab.specs()["notes_auth"]).networks == networks

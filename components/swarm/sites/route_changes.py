@@ -11,7 +11,7 @@ import pulumi
 from azure_swarm import compose, failures, sites
 from azure_swarm.components import last_update
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import secret_values, swarm_cluster
+from azure_swarm.components.swarm import env_values, secret_values, swarm_cluster
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import routing
 from azure_swarm.providers.swarm import sdk
@@ -28,21 +28,11 @@ class RouteChange:
         self._cluster = cluster
         self._model = model
         self._is_deployed = bool(present.list_specs(routing.SERVICE))
-        config = last_update.find(sdk.Config.token, f"{name}_sites")
-        self._recorded = base64.b64decode(config.get("data", "")).decode()
+        self._recorded = _read_recorded(name)
         cluster.update.routes = self._recorded
         data = secret_values.fill_data(model.configs["sites"]["Data"], model.outputs)
         encoded: pulumi.Output[str] = pulumi.Output.from_input(data)
         self._declared = encoded.apply(lambda text: base64.b64decode(text).decode())
-
-    def list_leaving(self, routes: sites.Routes) -> set[str]:
-        """List the services that a remaining site needs only until its routes have changed."""
-        hosts = {site.name for site in routes.sites}
-        used = set()
-        for route in _parse(self._recorded) if self._recorded else ():
-            if route.hosts & hosts:
-                used |= routing.list_services(json.dumps([route.backend, route.steps]))
-        return used.difference(routes.services)
 
     async def protect(self, network_id: str) -> str:
         """Add the declared protection, and then return the ID that routed services wait for."""
@@ -108,13 +98,26 @@ class RouteChange:
         if not exposed:
             return declared
         routes = _combine(live, declared, exposed)
-        removed = update.record.services.keys() - update.services.keys()
-        for name in sorted(removed & routing.list_services(routes)):
-            failures.explain(
-                f"Service '{name}' cannot be removed, because the kept routes need it. Keep it "
-                f"in the compose file until the new code of {', '.join(sorted(exposed))} runs."
-            )
+        self._refuse_removal(routes, exposed)
         return routes
+
+    def _refuse_removal(self, routes: str, exposed: Collection[str]) -> None:
+        """End the update if it would delete a service that the kept routes use."""
+        update = self._cluster.update
+        stored = update.record
+        deployed = {*stored.services, *stored.unreleased, *stored.failed}
+        needed = deployed & routing.list_services(routes)
+        for name in filter(present.list_specs, sorted(needed - update.services.keys())):
+            commands = env_values.make_hints()
+            advice = f"deploy the code of this checkout with '{commands.make('up')}'"
+            if promotion := stored.promotion:
+                advice = (
+                    f"deploy this checkout to stack {promotion.stack}, and promote it"
+                )
+            failures.explain(
+                f"Service '{name}' cannot be removed, because {', '.join(sorted(exposed))} may "
+                f"have older code that needs it. To remove it, {advice}."
+            )
 
     async def _list_older(self, routed: Collection[str]) -> set[str]:
         """List the routed services whose requests may reach older code than the checkout has.
@@ -122,7 +125,7 @@ class RouteChange:
         A service without a route may get requests from any routed service of its application.
         """
         update = self._cluster.update
-        older = set()
+        older: set[str] = set()
         for name, service in update.services.items():
             siblings = record.select(
                 dict.fromkeys(routed), record.get_application(name)
@@ -148,6 +151,23 @@ class RouteChange:
                 f"The update stops, because the routes could not be changed. {error}"
             )
         return result
+
+
+def list_leaving(name: str, routes: sites.Routes) -> set[str]:
+    """List the services that a remaining site needs only until its routes have changed."""
+    hosts = {site.name for site in routes.sites}
+    recorded = _read_recorded(name)
+    used = set()
+    for route in _parse(recorded) if recorded else ():
+        if route.hosts & hosts:
+            used |= routing.list_services(json.dumps([route.backend, route.steps]))
+    return used.difference(routes.services)
+
+
+def _read_recorded(name: str) -> str:
+    """Return the routes of a `Sites` component in the previous state."""
+    config = last_update.find(sdk.Config.token, f"{name}_sites")
+    return base64.b64decode(config.get("data", "")).decode()
 
 
 def _parse(text: str) -> list[transition.Route]:
