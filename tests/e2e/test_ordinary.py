@@ -287,12 +287,13 @@ def test_a_reboot_returns_the_host_to_the_swarm(plain):
     started = ("inspect", "--format={{.State.StartedAt}}", plain.find("worker-0"))
     before = environment.docker(*started)
 
-    plain.make("reboot", "HOST=worker-0")
+    output = plain.make("reboot", "HOST=worker-0")
 
     nodes = plain.swarm("node", "ls")
     states = [(node["Status"], node["Availability"]) for node in nodes]
     assert environment.docker(*started) != before
     assert states == [("Ready", "Active")] * 2
+    assert ". Release " in output.partition("Restarted ")[2]
 
 
 def test_a_restarted_manager_is_locked_until_unlock(plain):

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 from azure_swarm.boot import host_names
 from azure_swarm.operate import terminal
+from azure_swarm.operate.deployment import outcomes
 from azure_swarm.operate.hosts import data_guard, restarts
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
@@ -32,8 +33,9 @@ def run(stack: Stack, host: str = "") -> int:
         terminal.log("Interrupted. Run the same command again to continue.")
         return 130
 
-    if restarted:
-        print(f"Restarted {', '.join(restarted)}.")
-    else:
+    if not restarted:
         print("No host needs a restart.")
-    return 0
+        return 0
+    print(f"Restarted {', '.join(restarted)}.")
+    # Tasks on different hosts may need another half minute to find each other.
+    return outcomes.conclude(stack, "reboot") if stack.outputs else 0
