@@ -11,6 +11,17 @@ def is_declared(spec: Service) -> bool:
     return spec.is_job or (spec.restart_condition == "none" and not spec.published)
 
 
+def has_no_replicas(spec: Service) -> bool:
+    """True for zero replicas, but not for a job whose failed run was stopped."""
+    is_stopped = spec.is_job and spec.job.get("TotalCompletions", 1)
+    return not (spec.tasks.high or is_stopped)
+
+
+def is_idle(spec: Service) -> bool:
+    """True for a one-off job with zero replicas."""
+    return is_declared(spec) and has_no_replicas(spec)
+
+
 def is_observed(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
     """True for a job mode, and for a service that may end, unless it has acted as a server.
 

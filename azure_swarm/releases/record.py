@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import TypeVar
 
 from azure_swarm import hints
-from azure_swarm.engine_api import Service
+from azure_swarm.engine_api import Service, automation, one_off_jobs
 from azure_swarm.releases import baselines, origins, versions
 
 Services = Mapping[str, versions.Version]
@@ -139,6 +139,7 @@ class Promotion:
 
     stack: str
     release: int
+    """Its number in that stack; 0 if the state has missed a later promotion."""
     commit: str
     dirty: bool
     digests: Mapping[str, str]
@@ -242,9 +243,10 @@ class Record:
         application = get_application(job.name)
         release = self.find(self.get_current(application))
         recorded = self.services.get(job.name)
-        is_held = job.name in self.list_suspended() or not job.tasks.high
+        is_held = job.name in self.list_suspended() or one_off_jobs.is_idle(job)
         is_released = not recorded or versions.is_same_image(recorded.image, job.image)
-        if is_released and not is_held:
+        has_failed = job.name in self.failed and automation.is_ended(job.source)
+        if is_released and not (is_held or has_failed):
             return commands.make("restart", SERVICE=job.name)
         if not release or job.name not in release.services:
             return ""

@@ -144,7 +144,7 @@ def _is_idle_job(stored: record.Record, service: holds.Candidate) -> bool:
     if recorded and "replicas" in recorded.list_changes(service.version):
         return False
     deployed = map(Service, present.list_specs(service.name))
-    return service.spec.may_end and any(spec.tasks.high == 0 for spec in deployed)
+    return service.spec.may_end and any(map(one_off_jobs.has_no_replicas, deployed))
 
 
 def _refuse_skipped_jobs(

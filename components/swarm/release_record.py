@@ -311,7 +311,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         self, deployed: record.Services, checkouts: record.Origins
     ) -> None:
         stored = self._update.record
-        unfinished = self._list_unfinished(deployed)
+        unfinished = await self._list_unfinished(deployed)
         unreleased = {
             name: version
             for application in unfinished
@@ -346,7 +346,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         if promotion := self._update.request.promotion:
             stored.promotion = dataclasses.replace(promotion, is_complete=True)
 
-    def _list_unfinished(self, deployed: record.Services) -> set[str]:
+    async def _list_unfinished(self, deployed: record.Services) -> set[str]:
         """List and report the applications in which this update has kept an unreleased image."""
         stored = self._update.record
         names = []
@@ -357,7 +357,9 @@ class ReleaseRecord(pulumi.ComponentResource):
             )
             # A new service is expected to have the tag of the compose files.
             expected = released.image if released else version.source
-            if service.is_kept and not versions.is_same_image(expected, version.image):
+            is_other = not versions.is_same_image(expected, version.image)
+            has_never_run = not released and await service.is_suspended.future()
+            if service.is_kept and (is_other or has_never_run):
                 names.append(name)
         if names:
             pulumi.warn(

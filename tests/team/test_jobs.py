@@ -319,3 +319,34 @@ def test_keeping_images_does_not_undo_an_interrupted_rollback(fast_lab):
     team.ada.must(KEEP_IMAGES)
 
     assert fast_lab.running()["web"] == "v1"
+
+
+def test_a_new_job_with_a_pulled_image_stays_suspended(fast_lab):
+    team = Team(fast_lab)
+    team.release("v1")
+    team.edit(
+        "migrate2", image="broken:1", deploy={"mode": "replicated-job"}, restart="no"
+    )
+    assert team.ada.run("up --yes").code
+    team.migrations.clear()
+
+    team.ada.must(KEEP_IMAGES)
+    team.ada.must(KEEP_IMAGES)
+
+    assert team.migrations == []
+
+
+def test_a_suspended_job_runs_as_advised_and_its_release_can_be_rolled_back(fast_lab):
+    team = Team(fast_lab, web=WEB | {"build": ".", "depends_on": ["migrate"]})
+    team.edit("worker", depends_on=["migrate"])
+    team.edit("migrate", restart="no", entrypoint=["exit 0"])
+    team.release("v1", "v2")
+    team.fail_migration("v3")
+    team.commit("v3")
+    assert team.ada.run("up --yes").code
+    team.ada.must(KEEP_IMAGES)
+
+    team.follow(team.ada.run("restart migrate --yes"), "rollback")
+    team.ada.must("rollback --yes")
+
+    assert (team.migrations[-2:], team.serving()) == (["v3", "v2"], {"v1"})

@@ -1,7 +1,7 @@
 """Restart a service by replacing its tasks."""
 
 from azure_swarm import operate
-from azure_swarm.engine_api import ApiObject, Service, automation
+from azure_swarm.engine_api import ApiObject, Service, automation, one_off_jobs
 from azure_swarm.operate import terminal
 from azure_swarm.operate.access import tasks
 from azure_swarm.operate.hosts import data_guard, job_runs, restarts
@@ -66,7 +66,7 @@ def _refuse_suspended(stack: Stack, service: Service) -> None:
     """Refuse a job that is rolled back or has no replicas, because a restart would not run it."""
     stored = release_state.read_record(stack.export)
     is_held = service.name in stored.list_suspended()
-    if is_held or (service.is_job and not service.tasks.high):
+    if is_held or one_off_jobs.is_idle(service):
         cause = "is rolled back" if is_held else "has zero replicas"
         command = stored.suggest_rerun(stack.hints, service)
         advice = f" To run its released version, run '{command}'." if command else ""

@@ -207,7 +207,7 @@ async def _describe_later_jobs(stack: Stack, client: SwarmClient, since: str) ->
         command = stored.suggest_rerun(stack.hints, Service(job))
         if command and max(map(_make_stamp, [modified, *runs])) > _make_stamp(since):
             text += (
-                f"\nJob {name} is newer than the restored files, and 'up' does not repeat it. "
+                f"\nJob {name} is newer than the restored files. "
                 f"If it migrates this data, run '{command}' after the restore."
             )
     return text

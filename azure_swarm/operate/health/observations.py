@@ -21,6 +21,7 @@ from azure_swarm.engine_api import (
     comparison,
     disk,
     mounts,
+    one_off_jobs,
     rollout_status,
     routing,
 )
@@ -216,7 +217,7 @@ class Swarm:
         loops = {}
         for name, spec in self.specs.items():
             # A scheduled job's tasks are separate runs, not restarts.
-            if automation.find_schedule(spec):
+            if automation.find_schedule(spec) or one_off_jobs.is_idle(Service(spec)):
                 continue
             slots: dict[str, list[Plain]] = collections.defaultdict(list)
             for task in self.list_tasks(name):
@@ -245,7 +246,10 @@ def _list_loop(spec: Plain, tasks: Sequence[Plain], now: float) -> list[Plain]:
     for task in tasks:
         state = task["Status"]["State"]
         if state in rollout_status.FAILED_STATES:
-            if _get_lifetime(task) > _LONG_LIFE_SECONDS:
+            # Docker reports this code for the containers of a host that has lost power.
+            is_cut_off = "non-zero exit (255)" in Task(task).error
+            limit = _LOOP_SECONDS if is_cut_off else _LONG_LIFE_SECONDS
+            if _get_lifetime(task) > limit:
                 break
             ended.append(task)
         elif state in ("shutdown", "complete"):

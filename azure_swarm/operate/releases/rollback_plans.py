@@ -4,7 +4,7 @@ import dataclasses
 from collections.abc import Collection, Mapping
 
 from azure_swarm import operate
-from azure_swarm.engine_api import Service, databases
+from azure_swarm.engine_api import Service, databases, one_off_jobs
 from azure_swarm.operate.releases import history, records, surveys
 from azure_swarm.operate.stack import release_state
 from azure_swarm.operate.stacks import Stack
@@ -64,7 +64,10 @@ class Planner:
         stated = release_state.read_versions(stack.export, self.record, live)
         self.running = {name: stated[name] for name in stated if name in live}
         self._task_images = self.survey.images
-        self._one_off = {*self.survey.list_one_off(), *self.record.list_suspended()}
+        # `up --keep-images` suspends a failed job without holding it.
+        idle = [name for name in live if one_off_jobs.is_idle(Service(live[name]))]
+        self._suspended = {*idle, *self.record.list_suspended()}
+        self._one_off = {*self.survey.list_one_off(), *self._suspended}
 
     def list_deviating(self) -> list[str]:
         """List the services that do not run their recorded version, except one-off jobs."""
@@ -272,10 +275,7 @@ class Planner:
                 plan.jobs[name] = release
             return
 
-        live = Service(self.survey.services[name])
-        # `up --keep-images` suspends a failed job without holding it.
-        is_idle = live.is_job and not live.tasks.high
-        is_suspended = is_idle or name in self.record.list_suspended()
+        is_suspended = name in self._suspended
         is_due = self._is_due(name, target) or (is_named and is_suspended)
         exemption = self._find_exemption(name, target)
         if is_due and exemption and not is_named:
@@ -366,7 +366,9 @@ class Planner:
         for name, release in plan.jobs.items():
             stored.roll_back(name, self.running[name], release, is_suspended=True)
         self._hold_unchanged(plan)
-        changed = set(map(record.get_application, [*plan.steps, *plan.left]))
+        # Running a suspended job again undoes nothing.
+        undone = [name for name, step in plan.steps.items() if not step.resumes]
+        changed = set(map(record.get_application, [*undone, *plan.left]))
         for key, release in plan.targets.items():
             last_change = stored.find_last_change(key) or release
             if release.number < last_change.number:

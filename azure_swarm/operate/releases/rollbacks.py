@@ -10,7 +10,13 @@ from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.engine_api import ApiObject, Service, names, one_off_jobs, routing
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    names,
+    one_off_jobs,
+    routing,
+)
 from azure_swarm.operate.hosts import data_guard
 from azure_swarm.operate.releases import rollback_plans
 from azure_swarm.operate.stack import events, release_state, state
@@ -199,8 +205,14 @@ class Rollback:
         self._configs[versions.make_hash(content)] = identity
 
     def _restore(self, spec: ApiObject, step: rollback_plans.Step) -> ApiObject:
-        if step.resumes and Service(spec).tasks.high == 0:
-            spec = {**spec, "Mode": one_off_jobs.scale(spec["Mode"], 1)}
+        service = Service(spec)
+        # A job has a step only if it is named, and may have been stopped after a failure.
+        if (step.resumes or service.is_job) and service.tasks.high == 0:
+            replicas = service.job.get("TotalCompletions") or 1
+            spec = {**spec, "Mode": one_off_jobs.scale(spec["Mode"], replicas)}
+        elif service.mode == "GlobalJob":
+            spec = resumed = dict(spec)
+            failed_runs.resume(resumed, {})
         return versions.replace_parts(
             versions.replace_image(spec, step.image),
             step.parts,

@@ -1,6 +1,7 @@
-"""Stops a failed job run whose tasks would otherwise restart endlessly.
+"""Stops a failed job run, whose tasks swarm would otherwise start again.
 
-The swarm's leader does the same for scheduled jobs (docs/adr/automation.md).
+Parallel tasks restart each other endlessly, and a new leader repeats any failed task.
+The swarm's leader stops the parallel tasks of scheduled jobs (docs/adr/automation.md).
 """
 
 import math
@@ -17,22 +18,27 @@ from azure_swarm.engine_api import (
 )
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
+_ENDED = ("complete", "shutdown", *rollout_status.FAILED_STATES)
+
 
 async def end(
     client: SwarmClient,
     service: ApiObject,
     tasks: Sequence[ApiObject],
 ) -> None:
-    """Stop the run of a job with parallel tasks, unless its restart policy retries forever."""
+    """Stop a failed run, unless it retries forever, or its only task may still succeed."""
     spec = service["Spec"]
     if automation.count_attempts(spec) == math.inf:
         return
 
     path = f"/services/{service['ID']}"
     nodes = {task.get("NodeID") for task in tasks}
-    if automation.is_parallel(spec):
+    mode = Service(spec).mode
+    ended = rollout_status.list_in(tasks, *_ENDED)
+    is_over = len(ended) == len(tasks) and not automation.find_schedule(spec)
+    if automation.is_parallel(spec) or (mode == "ReplicatedJob" and is_over):
         await client.change(path, _allow_no_task)
-    elif Service(spec).mode == "GlobalJob" and len(nodes) > 1:
+    elif mode == "GlobalJob" and (len(nodes) > 1 or is_over):
         await client.change(path, _allow_no_node)
 
 
@@ -53,6 +59,7 @@ async def end_retries(
 
 def _allow_no_task(spec: dict[str, Any]) -> None:
     spec["Mode"] = automation.make_ended_mode(spec)
+    spec["Mode"]["ReplicatedJob"].setdefault("TotalCompletions", 1)
 
 
 def _allow_no_node(spec: dict[str, Any]) -> None:

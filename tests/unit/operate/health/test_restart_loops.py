@@ -174,3 +174,12 @@ def test_the_verdict_waits_only_for_tasks_that_may_still_settle(
 
     assert output.startswith(verdict)
     assert waited == pytest.approx(seconds, abs=3)
+
+
+@pytest.mark.parametrize(("lifetime", "is_looping"), [(60, True), (300, False)])
+def test_power_losses_are_not_a_restart_loop(lifetime, is_looping):
+    failures = fail(3, after=lifetime, ago=10)
+    for failure in failures:
+        failure["Status"]["Err"] = "task: non-zero exit (255)"
+
+    assert bool(doctor.examine(observe([*failures, run(10)]))) is is_looping

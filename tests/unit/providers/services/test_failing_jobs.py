@@ -2,6 +2,7 @@
 
 import pytest
 
+from azure_swarm.engine_api import automation
 from azure_swarm.providers import kit
 from tests.doubles import swarm_provider, virtual_time
 
@@ -56,12 +57,21 @@ def test_the_run_ends_counts_as_failed_and_is_made_up_for(provider, mode, policy
     assert provider.read(job) == job
 
 
-@pytest.mark.parametrize(
-    ("mode", "policy"),
-    [({"ReplicatedJob": {}}, _ONCE), (_TWO, {"Condition": "on-failure"})],
-    ids=["one task", "no limit"],
-)
-def test_a_job_whose_policy_swarm_keeps_is_left_alone(provider, mode, policy):
-    job = fail_job(provider, mode, policy)
+@pytest.mark.parametrize("policy", [_ONCE, _THRICE])
+def test_a_single_task_is_ended_too_because_a_new_leader_would_repeat_it(
+    provider, policy
+):
+    job = fail_job(provider, {"ReplicatedJob": {}}, policy)
+
+    assert automation.is_ended(
+        provider.swarm.objects.stored["services"][job.id]["Spec"]
+    )
+    provider.swarm.objects.faults.clear()
+    provider.update(job)
+    assert list_states(provider).count("complete") == 1
+
+
+def test_a_job_that_retries_forever_is_left_alone(provider):
+    job = fail_job(provider, _TWO, {"Condition": "on-failure"})
 
     assert "PreviousSpec" not in provider.swarm.objects.stored["services"][job.id]
