@@ -44,7 +44,7 @@ def choose(
         commands = env_values.make_hints()
         pulumi.warn(
             "The last promotion or 'up --build' did not finish, so services keep their "
-            "running images. To deploy the promoted release again, run "
+            "running images. To deploy a complete release, run "
             f"'{commands.promote(promotion.stack, promotion.release)}'."
         )
     if update.request.pull and promotion.pulled:

@@ -187,6 +187,9 @@ class ServiceImages:
         deployed = self._get_deployed(service)
         stored = self._update.record
         name = self._model.services[service]["Name"]
+        if not deployed.image:
+            # The service is new, or was lost together with its swarm.
+            return next((one.image for one in stored.list_working(name)), "")
         # The image of a failed job is not part of any release.
         # `_observe_kept` cannot see that failure once the job's tasks are gone with their node.
         working = stored.list_working(name)
@@ -198,6 +201,8 @@ class ServiceImages:
         """True if a job has failed with an image that has never succeeded."""
         stored = self._update.record
         name = self._model.services[service]["Name"]
+        if not self._get_deployed(service).image:
+            return name in stored.failed
         if stored.releases and name in stored.failed and not stored.list_working(name):
             return True
         return self._observe_kept(service).apply(
@@ -370,7 +375,9 @@ class ServiceImages:
             # push has to send.
             args["after"] = self._first_build
 
-        if self._update.request.keep_images:
+        # The release record does not have the images of our own applications.
+        is_lost = self._model.name in record.BUILT_IN and not self.find_kept(service)
+        if self._update.request.keep_images and not is_lost:
             running = self._require_running(service)
             # An unchanged build stays in the state, so the next update need not repeat it.
             content_hash = container_image.hash_content(name, args)

@@ -72,19 +72,20 @@ def _refuse_uncopied(
     services: Mapping[str, Sequence[str]],
     cluster: swarm_cluster.SwarmCluster,
 ) -> None:
-    """Raise a `ComponentError` if a lost service would return with other volumes than it had.
+    """Raise a `ComponentError` if a lost service would return without a volume that it had.
 
     The provider compares and copies only the mounts of services that exist.
     """
     mounted = disk.collect_volumes(services)
     for service, volumes in failover.find_attachment(name).get("services", {}).items():
         has_run = cluster.update.record.list_working(service)
-        added = sorted({*services.get(service, ())} - {*volumes})
+        is_declared = service in (*services, *cluster.service_names)
+        is_lost = is_declared and not present.list_specs(service)
         left = sorted({*volumes} - mounted - {*cluster.allow_data_loss})
-        if has_run and added and left and not present.list_specs(service):
+        if has_run and is_lost and left:
             raise inputs.ComponentError(
                 f"Service '{service}' has its newest files in {', '.join(left)}, but would be "
-                f"recreated with {', '.join(added)}. Mount the volumes that it last used, and "
+                "recreated without them. Mount the volumes that it last used, and "
                 "change them in a later update. To continue without those files, add "
                 f"{json.dumps(left)} to {wording.spell('allowDataLoss')} for one update."
             )

@@ -6,7 +6,6 @@ import shlex
 from tests import manual
 
 _DEPLOYED = re.compile(r"The deployed commit is (\w+)")
-_COMPLETE = re.compile(r"The last complete commit is (\w+)")
 
 
 class Runbook:
@@ -71,8 +70,6 @@ class Runbook:
         assert self.result.code == code, self.result.text
         if words[0] == "releases":
             release = _DEPLOYED.search(self.result.text)
-            if ["azure-swarm up"] in self._steps:
-                release = _COMPLETE.search(self.result.text) or release
             self.values["COMMIT"] = release[1]
         if words[0] == "backups":
             self.values["BACKUP_ID"] = self.result.last.removeprefix("storageSource: ")

@@ -6,7 +6,7 @@ import pytest
 
 from azure_swarm.engine_api import homes
 from tests.doubles import virtual_time
-from tests.team import one_source, outages, runbooks
+from tests.team import one_source, outages, runbooks, test_routes
 from tests.team.data_story import UP, Story, service
 
 _CENTURY = 36_500 * 86_400
@@ -53,12 +53,47 @@ def test_a_repair_does_not_deploy_the_files_of_an_update_that_changed_no_server(
 def test_a_new_swarm_does_not_release_the_code_that_an_update_left_out(fast_lab, hosts):
     team = one_source.Team(fast_lab)
     team.release("v1")
+    released = team.ada.git("rev-parse", "HEAD")
+    team.edit("web", environment={"DB_HOST": "moved"})
     team.commit("unreleased")
     team.ada.must(f"{UP} --keep-images")
+    assert f"last complete commit is {released[:10]}" in team.ada.must("releases").text
 
     _lose_swarm(hosts(), team.ada).finish()
 
     assert team.serving() == set(team.migrations) == {"v1"}
+    assert "DB_HOST=moved" in repr(fast_lab.specs())
+
+
+@pytest.mark.parametrize("failing", ["migrate", "work"])
+def test_a_new_swarm_has_neither_the_failed_code_nor_an_older_migration(
+    fast_lab, hosts, failing
+):
+    team = one_source.Team(fast_lab, ("dev", "test"))
+    promote = "promote --from test -s dev --yes"
+    team.release("v1", stack="test")
+    team.ada.must(promote)
+    team.release("v2", stack="test")
+    fast_lab.fails = lambda container: (
+        container.get("Args") == [failing]
+        and fast_lab.describe(container["Image"]) == "v2"
+    )
+    assert team.ada.run(promote).code
+    running = fast_lab.running()
+    team.migrations.clear()
+
+    _lose_swarm(hosts(), team.ada).follow(through=4)
+
+    assert fast_lab.running() | {"migrate": "v2"} == running
+    assert team.migrations == ([] if failing == "migrate" else ["v2"])
+
+
+def test_a_new_swarm_gets_the_proxies_again(fast_lab, hosts):
+    ada = test_routes.start(fast_lab)
+
+    _lose_swarm(hosts(), ada).follow(through=4)
+
+    assert fast_lab.tasks("sites_proxy")
 
 
 def test_a_new_swarm_does_not_return_to_a_volume_that_a_failed_update_copied(
@@ -69,9 +104,11 @@ def test_a_new_swarm_does_not_return_to_a_volume_that_a_failed_update_copied(
     assert story.ada.run(UP).code
 
     with story.keeping():
-        refusal = _lose_swarm(hosts(), story.ada).fail_at(4)
-        assert "has its newest files in notes_new" in refusal
-        story.up(web=service())
+        _lose_swarm(hosts(), story.ada)
+        for mount in ("data:/data", "/srv/data:/data"):
+            story.edit(db=service(mount), web=service())
+            assert "has its newest files in notes_new" in story.ada.run(UP).text
+        story.up(db=service("new:/data"))
 
 
 def test_a_service_that_has_never_run_may_change_its_volume(fast_lab):
@@ -152,5 +189,6 @@ def test_an_old_export_does_not_undo_a_promotion(fast_lab):
     update = team.ada.must(f"{UP} -s prod")
 
     assert (team.serving("prod"), team.migrations) == ({"v2"}, [])
+    assert "--release" not in update.text
     team.follow(update, "promote")
     assert team.ada.must("status -s prod").stdout.startswith("Healthy.")

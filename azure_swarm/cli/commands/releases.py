@@ -53,7 +53,7 @@ def run(stack: Stack, as_json: bool) -> int:
         print(
             f"Service {name} keeps changes of a failed update, which a rollback does not undo."
         )
-    if promoted := stored.promotion:
+    if (promoted := stored.promotion) and promoted.release:
         result = (
             "" if promoted.is_complete else "; it, or a later build, did not finish"
         )

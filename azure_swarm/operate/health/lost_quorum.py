@@ -75,7 +75,7 @@ def explain_lost_quorum(
 
 
 def make_restart_command(observation: Observation) -> str:
-    """Return the commands that abandon the swarm, and deploy the checkout to a new swarm."""
+    """Return the commands that abandon the swarm, and start its services on a new swarm."""
     commands = observation.commands
     # Even a worker that stays in the old swarm would prevent the start of a new swarm.
     members = [
@@ -84,6 +84,5 @@ def make_restart_command(observation: Observation) -> str:
         if host.info and host.membership.get("LocalNodeState") != "inactive"
     ]
     chain = [commands.on(name, "docker swarm leave --force") for name in members]
-    # No service then has an image that `up` could keep.
-    chain += [commands.make("refresh", FORCE=True), commands.make("up")]
+    chain += [commands.make("refresh", FORCE=True), commands.repair]
     return " && ".join(chain)

@@ -112,7 +112,7 @@ def _explain_missing_quorum(observation: Observation) -> Finding:
     why = (
         "No manager is reachable. The swarm may be fine, and its tasks keep running. "
         "If all managers are permanently lost, check out the deployed commit, and run "
-        "'refresh --force'. Then run 'docker swarm leave' on each worker, and 'up'."
+        "'refresh --force'. Then run 'docker swarm leave' on each worker, and 'up --keep-images'."
     )
     return Finding(what, why, commands.make("refresh"))
 

@@ -78,12 +78,15 @@ def check_age(stack: Stack) -> None:
             continue
         effect = "'up' deploys your checkout, even if that code was rolled back since."
         if stored.promotion:
-            stored.promotion = dataclasses.replace(stored.promotion, is_complete=False)
+            stored.promotion = dataclasses.replace(
+                stored.promotion, release=0, is_complete=False
+            )
             store(view, stored)
             effect = "'up' keeps the running images until the next promotion."
         terminal.log(
             f"Warning: The state ends with release {known.number}, but the swarm lists release "
-            f"{newest.number}, commit {newest.origin.title}. {effect}"
+            f"{newest.number}, commit {newest.origin.title}. {effect} The releases in between "
+            "are missing, so check the target of a rollback."
         )
 
 
