@@ -7,7 +7,7 @@ from azure_swarm.boot import host_names
 from azure_swarm.components import inputs, last_update
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import placement
-from azure_swarm.engine_api import Service, disk
+from azure_swarm.engine_api import Service, constraints, disk, homes
 from azure_swarm.providers.swarm import sdk
 
 Nodes = Mapping[str, plans.HostPlan]
@@ -41,10 +41,15 @@ class HostChange:
         service = Service(spec)
         deployed = Service(last_update.find(sdk.Service.token, resource).get("spec"))
         is_serving = deployed.is_readable and service.tasks.high and not service.is_job
-        if self._before == self._after or not is_serving or disk.follows(spec):
+        if self._before == self._after or not is_serving:
+            return
+        if disk.follows(spec):
+            self._check_disk_move(service.name)
             return
         if not _list_suitable(service, self._after):
-            if _list_suitable(service, self._before) and not service.is_daemon:
+            # A global service without ports only serves the hosts that it runs on.
+            is_needed = service.published or not service.is_daemon
+            if is_needed and _list_suitable(service, self._before):
                 raise inputs.ComponentError(
                     f"Service '{service.name}' would have no host left to run on. Keep an "
                     "active host that suits its placement constraints, or change them."
@@ -58,14 +63,38 @@ class HostChange:
         # A worker is drained after the other nodes have changed, but before the services.
         waits = any(self._after[host].role == "worker" for host in current)
         if not (waits and _list_suitable(deployed, self._after)):
-            raise inputs.ComponentError(
-                f"Service '{service.name}' would stop, because {', '.join(sorted(current))} "
-                "would be drained before another host can run it. Deploy the other changes "
-                "first, and drain in a second update."
-            )
+            raise _make_refusal(service.name, current)
+
+    def _check_disk_move(self, service: str) -> None:
+        """Refuse to drain a manager with the data disk before the next storage host has joined."""
+        for host in _list_storage(self._before) & self._after.keys():
+            plan = self._after[host]
+            joining = _list_storage(self._after) - self._before.keys()
+            if plan.drained and plan.role == "manager" and joining:
+                raise _make_refusal(service, {host})
+
+
+def _make_refusal(service: str, hosts: set[str]) -> inputs.ComponentError:
+    return inputs.ComponentError(
+        f"Service '{service}' could stop, because {', '.join(sorted(hosts))} would be drained "
+        "before another host can run it. Deploy the other changes first, and drain in a "
+        "second update."
+    )
+
+
+def _list_storage(nodes: Nodes) -> set[str]:
+    return {host for host, plan in nodes.items() if homes.STORAGE_LABEL in plan.labels}
 
 
 def _list_suitable(service: Service, nodes: Nodes) -> set[str]:
+    # A `HostPlan` does not know its full host name, so no name excludes it.
+    rules = filter(None, map(constraints.parse, service.constraints))
+    excluded = [
+        one.value for one in rules if one.key == "node.hostname" and not one.equal
+    ]
     return {
-        host for host, plan in nodes.items() if placement.can_run(service.source, plan)
+        host
+        for host, plan in nodes.items()
+        if placement.can_run(service.source, plan)
+        and not any(host_names.matches(name, host) for name in excluded)
     }

@@ -6,6 +6,7 @@ from unittest import mock
 import pytest
 
 from azure_swarm.components.swarm import applications
+from tests.team import outages
 from tests.team.data_story import ON_WORKER, Story, service
 
 _ROLLING = {"replicas": 2, "update_config": {"order": "start-first", "monitor": "1s"}}
@@ -130,3 +131,53 @@ def test_a_service_that_avoids_the_storage_host_is_not_evicted(fast_lab):
     story.ada.set("dev", storageHost="worker-0")
 
     assert "stop all tasks of service 'notes_web'" in story.refuse()
+
+
+def test_the_storage_manager_is_drained_only_after_its_successor_has_joined(fast_lab):
+    story = Story(fast_lab, {"workers": "1"}, db=service("data:/data"))
+
+    story.ada.set(
+        "dev", workers="2", storageHost="worker-1", drainedHosts=["manager-0"]
+    )
+    assert "drain in a second update" in story.refuse()
+
+    story.ada.set("dev", workers="1", storageHost="worker-0")
+    with story.keeping():
+        story.up()
+
+
+@pytest.mark.parametrize(
+    ("web", "is_refused"),
+    [
+        (service(deploy=ON_WORKER), True),
+        (service(ports=["80:80"]), True),
+        (service(), False),
+    ],
+)
+def test_the_last_working_worker_stays_if_a_service_needs_it(
+    fast_lab, monkeypatch, web, is_refused
+):
+    story = Story(fast_lab, {"workers": "2"}, web=web)
+    hosts = outages.Outages(fast_lab, monkeypatch)
+    hosts.hang("worker-0")
+    hosts.settle()
+    story.ada.set("dev", workers="1")
+
+    result = story.ada.run("up --yes")
+
+    assert ("was not drained" in result.text) == is_refused
+    assert fast_lab.tasks("notes_web")
+
+
+def test_a_global_site_and_a_service_that_excludes_a_name_keep_their_last_host(
+    fast_lab,
+):
+    proxy = service(ports=["80:80"], deploy=ON_WORKER | {"mode": "global"})
+    story = Story(fast_lab, {"workers": "1"}, proxy=proxy)
+    (manager,) = [name for name in fast_lab.machines["dev"].all if "manager" in name]
+    placement = {"constraints": [f"node.hostname != {manager}"]}
+    story.up(web=service(deploy={"placement": placement}))
+    story.ada.set("dev", workers="0")
+
+    assert "'notes_proxy' would have no host left" in story.refuse()
+    assert "'notes_web' would have no host left" in story.refuse(proxy=None)

@@ -11,6 +11,7 @@ from azure_swarm.engine_api.nodes import LocalState, Node, Role
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.membership import (
     evacuation,
+    evictions,
     planner,
     quorum,
     successors,
@@ -179,6 +180,7 @@ class Membership:
                 case Verb.CHECK_DATA:
                     await evacuation.refuse_lost_data(client, argument, self._warn)
                 case Verb.CHECK_SHUTDOWN:
+                    await evictions.check_drain(client, argument)
                     await evacuation.check_shutdown(
                         client, argument, seconds=seconds, progress=self._progress
                     )
