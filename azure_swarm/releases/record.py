@@ -31,7 +31,7 @@ class Release:
     """For each application that it changed, the release that ran before; 0 for none."""
     applications: Origins = dataclasses.field(default_factory=dict)
     held: Sequence[str] = dataclasses.field(default_factory=list)
-    """The services that were rolled back, and so had older code than their compose files."""
+    """The services whose rolled-back or promoted code was older than their compose files."""
     later_files: Mapping[str, Mapping[str, str]] = dataclasses.field(
         default_factory=dict
     )
@@ -292,11 +292,13 @@ class Record:
         applications: Origins | None = None,
         only: str = "",
         unfinished: Collection[str] = (),
+        older: Collection[str] = (),
     ) -> None:
         """Record the deployed services, and add a release if any of them has changed.
 
         If `only` names an application, the failures of the others stay on record. The release
         repeats the last release of each `unfinished` application, which may run mixed versions.
+        The `older` services have promoted code that predates their compose files.
         """
         changed = {
             get_application(one) for one in list_changed(self.services, services)
@@ -322,7 +324,7 @@ class Record:
             released,
             previous,
             applications or {},
-            sorted(self.holds),
+            sorted({*self.holds, *older}),
         )
         self.released_alone = only
         self.releases = [*self.releases, release][-_KEPT:]

@@ -168,6 +168,18 @@ def list_exposed(live: Sequence[Route], declared: Sequence[Route]) -> set[str]:
     return exposed
 
 
+def list_former(
+    live: Sequence[Route], declared: Sequence[Route], services: Collection[str]
+) -> set[str]:
+    """List the services from which the given services would take over a router or a URL."""
+    former: set[str] = set()
+    for old, new in itertools.product(live, declared):
+        is_successor = old.name == new.name or old.places & new.places
+        if is_successor and new.services.intersection(services):
+            former |= old.services - {""}
+    return former
+
+
 def _protect(
     route: Route, neighbors: Sequence[Route], declared: Sequence[Route]
 ) -> list[Route]:

@@ -336,8 +336,9 @@ class ReleaseRecord(pulumi.ComponentResource):
         origin = _make_origin(self._update, self._checkout, applications)
         declared = kept.intersection(stored.declared).union(deployed)
         only = self._update.request.application
-        stored.add(origin, services, applications, only, unfinished)
-        if not (self._update.keeps_images or stored.promotion):
+        older = self._list_older(checkouts)
+        stored.add(origin, services, applications, only, unfinished, older)
+        if not (self._update.keeps_images or self._update.with_earlier_code):
             for application, checkout in checkouts.items():
                 stored.confirm(application, checkout)
         stored.unreleased |= unreleased
@@ -345,6 +346,18 @@ class ReleaseRecord(pulumi.ComponentResource):
         stored.platform = self._platform
         if promotion := self._update.request.promotion:
             stored.promotion = dataclasses.replace(promotion, is_complete=True)
+
+    def _list_older(self, checkouts: record.Origins) -> list[str]:
+        """List the services whose promoted code was not released with these compose files."""
+        promotion = self._update.record.promotion
+        older = []
+        for name in self._update.with_earlier_code:
+            application = record.get_application(name)
+            if promotion and (origin := promotion.applications.get(application)):
+                is_edited = origin.files != checkouts.get(application, origin).files
+                if is_edited or name in promotion.tested_ports:
+                    older.append(name)
+        return older
 
     async def _list_unfinished(self, deployed: record.Services) -> set[str]:
         """List and report the applications in which this update has kept an unreleased image."""

@@ -560,3 +560,27 @@ def test_one_application_keeps_the_network_that_postponed_routes_need(lab):
     ada.must("up notes --yes")
 
     assert Service(lab.specs()["notes_auth"]).networks == networks
+
+
+def test_a_postponed_move_keeps_all_routes_of_the_previous_service(fast_lab):
+    ada = start(fast_lab, private="/a")
+    front = {"image": "nginx:1", "labels": site("web")["labels"], "deploy": FAST}
+    ada.compose({"web": WEB, "front": front})
+
+    ada.must("up --keep-images --yes")
+
+    assert proxy.request(fast_lab, f"{_URL}/a") == ("notes_web:80", _LOGIN)
+
+
+def test_a_chain_of_promotions_does_not_expose_older_code(fast_lab):
+    ada = start_prod(fast_lab)
+    ada.must("pulumi stack init dev")
+    ada.set("dev", sites="true", publicPorts=[80, 443], variables={"STAFF": "a:b"})
+    commit(ada, "v2", private="/a")
+    ada.must("up -s dev --yes")
+    commit(ada, "v3")
+
+    ada.must("promote --from dev -s test --yes")
+    ada.must(_PROMOTE)
+
+    assert proxy.request(fast_lab, f"{_URL}/a", "prod")[1] == _LOGIN

@@ -97,7 +97,8 @@ class RouteChange:
             )
         if not exposed:
             return declared
-        routes = _combine(live, declared, exposed)
+        former = transition.list_former(_parse(live), _parse(declared), exposed)
+        routes = _combine(live, declared, exposed | former)
         self._refuse_removal(routes, exposed)
         return routes
 
