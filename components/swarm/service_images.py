@@ -203,18 +203,20 @@ class ServiceImages:
         name = self._model.services[service]["Name"]
         if not self._get_deployed(service).image:
             return name in stored.failed
-        if stored.releases and name in stored.failed and not stored.list_working(name):
-            return True
-        return self._observe_kept(service).apply(
-            lambda found: not versions.is_same_image(found["image"], found["current"])
-        )
+        is_new = bool(stored.releases and not stored.list_working(name))
+
+        def compare(images: Mapping[str, str]) -> bool:
+            is_reverted = not versions.is_same_image(images["image"], images["failed"])
+            return bool(images["failed"]) and (is_new or is_reverted)
+
+        return self._observe_kept(service).apply(compare)
 
     def _get_deployed(self, service: str) -> Service:
         state = last_update.find(sdk.Service.token, self._make_name(service))
         return Service(state.get("spec"))
 
     def _observe_kept(self, service: str) -> pulumi.Output[Mapping[str, str]]:
-        """Return the `image` to keep and the `current` image, asking the swarm only once."""
+        """Return the `image` to keep and a job's `failed` image, asking the swarm only once."""
         if service not in self._observed:
             self._observed[service] = pulumi.Output.from_input(self._ask_swarm(service))
         return self._observed[service]
@@ -230,8 +232,9 @@ class ServiceImages:
             {"name": name, "image": kept, "released": released},
             pulumi.InvokeOptions(provider=self._cluster.provider),
         )
-        stated = {"image": kept, "current": self._get_deployed(service).image}
-        images = {**stated, **(found or {})}
+        images = {"image": kept, "failed": "", **(found or {})}
+        if name in self._update.record.failed and "failed" not in (found or {}):
+            images["failed"] = self._get_deployed(service).image
         is_outdated = not versions.is_same_image(images["image"], kept)
         if is_outdated and name in self._update.record.holds:
             # The service's values and ports were chosen for the image in the state.
@@ -406,8 +409,8 @@ class ServiceImages:
         option = hints.current().option("KEEP_IMAGES", True)
         raise inputs.ComponentError(
             f"Service '{self._make_name(service)}' has no running image to keep, and "
-            f"{option} builds nothing. Deploy without that option, or from a commit "
-            "that does not have this service."
+            f"{option} builds nothing. For a repair, leave this service out of the compose "
+            "file. To release your checkout, deploy without that option."
         )
 
     def _mirror_image(self, name: str, image: str) -> copied_image.CopiedImage | None:

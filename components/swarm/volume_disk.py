@@ -84,10 +84,10 @@ def _refuse_uncopied(
         left = sorted({*volumes} - mounted - {*cluster.allow_data_loss})
         if has_run and is_lost and left:
             raise inputs.ComponentError(
-                f"Service '{service}' has its newest files in {', '.join(left)}, but would be "
-                "recreated without them. Mount the volumes that it last used, and "
-                "change them in a later update. To continue without those files, add "
-                f"{json.dumps(left)} to {wording.spell('allowDataLoss')} for one update."
+                f"Service '{service}' would be recreated without {', '.join(left)}, which may "
+                "have its newest files. Mount the volumes that it last used. If a failed update "
+                f"added them but never used them, add {json.dumps(left)} to "
+                f"{wording.spell('allowDataLoss')} for one update, which deletes no files."
             )
 
 

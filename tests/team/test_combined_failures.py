@@ -107,7 +107,7 @@ def test_a_new_swarm_does_not_return_to_a_volume_that_a_failed_update_copied(
         _lose_swarm(hosts(), story.ada)
         for mount in ("data:/data", "/srv/data:/data"):
             story.edit(db=service(mount), web=service())
-            assert "has its newest files in notes_new" in story.ada.run(UP).text
+            assert "recreated without notes_new" in story.ada.run(UP).text
         story.up(db=service("new:/data"))
 
 
@@ -192,3 +192,30 @@ def test_an_old_export_does_not_undo_a_promotion(fast_lab):
     assert "--release" not in update.text
     team.follow(update, "promote")
     assert team.ada.must("status -s prod").stdout.startswith("Healthy.")
+
+
+def test_a_new_swarm_keeps_the_database_image_of_an_unrecorded_update(fast_lab, hosts):
+    story = Story(fast_lab, db=service("data:/data", image="mysql:8.0"), web=service())
+    story.edit(
+        db=service("data:/data", image="mysql:8.4"),
+        web=service(image="broken:1", depends_on=["db"]),
+    )
+    assert story.ada.pulumi("up -s dev --yes --skip-preview").code
+
+    _lose_swarm(hosts(), story.ada).follow(through=4)
+
+    assert fast_lab.running() == {"db": "mysql:8.4=first", "web": "box:1=first"}
+
+
+def test_a_new_swarm_does_not_get_the_command_that_made_a_service_fail(fast_lab, hosts):
+    team = one_source.Team(fast_lab)
+    team.release("v1")
+    team.edit("web", command=["typo"])
+    team.commit("v2")
+    fast_lab.fails = lambda container: container.get("Args") == ["typo"]
+    assert team.ada.run(UP).code
+    assert "belong to the failed update" in team.ada.must("preview --keep-images").text
+
+    _lose_swarm(hosts(), team.ada).follow(through=4)
+
+    assert fast_lab.tasks("notes_web")

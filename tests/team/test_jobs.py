@@ -327,7 +327,7 @@ def test_a_new_job_with_a_pulled_image_stays_suspended(fast_lab):
     team.edit(
         "migrate2", image="broken:1", deploy={"mode": "replicated-job"}, restart="no"
     )
-    assert team.ada.run("up --yes").code
+    assert team.ada.pulumi(PLAIN_UP).code
     team.migrations.clear()
 
     team.ada.must(KEEP_IMAGES)
@@ -350,3 +350,33 @@ def test_a_suspended_job_runs_as_advised_and_its_release_can_be_rolled_back(fast
     team.ada.must("rollback --yes")
 
     assert (team.migrations[-2:], team.serving()) == (["v3", "v2"], {"v1"})
+
+
+def test_a_server_that_never_restarts_is_not_suspended(fast_lab):
+    update = {"order": "start-first", "monitor": "1s"}
+    ada = fast_lab.start(
+        {"web": WEB | {"restart": "no", "deploy": {"update_config": update}}}
+    )
+    ada.release("v1")
+    ada.code("broken")
+    assert ada.run("up --yes").code
+
+    ada.must(KEEP_IMAGES)
+
+    assert fast_lab.tasks("notes_web")
+
+
+def test_a_new_pulled_service_does_not_start_without_its_failed_job(fast_lab):
+    team = Team(fast_lab)
+    team.release("v1")
+    team.edit("mailer", image="app:2", depends_on=["migrate"], deploy=FAST)
+    team.fail_migration("v2")
+    team.commit("v2")
+    assert team.ada.run("up --yes").code
+
+    assert "would start without the job" in team.ada.run(KEEP_IMAGES).text
+
+    assert "notes_mailer" not in fast_lab.specs()
+    del team.services["mailer"]
+    team.edit("cache", image="redis:8", deploy=FAST)
+    team.ada.must(KEEP_IMAGES)

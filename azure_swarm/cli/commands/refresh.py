@@ -40,6 +40,8 @@ def run(stack: Stack, force: bool = False) -> int:
 
     if code := repairs.resolve_interruption(stack):
         return code
+    if force:
+        records.save_unrecorded(stack)
 
     with refreshes.forward_registries(stack):
         code = _refresh(stack, [repairs.EXCLUDE_BUILDS])

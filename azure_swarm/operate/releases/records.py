@@ -59,6 +59,26 @@ def import_missing(stack: Stack) -> None:
                 store(view, read(view, surveys.take(view)))
 
 
+def save_unrecorded(stack: Stack) -> None:
+    """Record the images of a killed or failed update, before the state may lose its services."""
+    for view in stack.list_clusters():
+        stored = release_state.read_record(view.export)
+        entries = release_state.index_services(view.export)
+        for name, version in release_state.read_versions(
+            view.export, stored, {}
+        ).items():
+            working = stored.list_working(name)
+            if not working or name in (*stored.holds, *stored.failed):
+                continue
+            if versions.is_same_image(working[0].image, version.image):
+                continue
+            if entries[name].get("initErrors"):
+                stored.failed.append(name)
+            else:
+                stored.unreleased[name] = version
+        store(view, stored)
+
+
 def check_age(stack: Stack) -> None:
     """Warn if the swarm knows a newer release than the state, as after the import of an export.
 

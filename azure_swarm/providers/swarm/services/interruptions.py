@@ -5,6 +5,7 @@ import math
 from azure_swarm.engine_api import (
     ApiObject,
     Service,
+    Task,
     automation,
     databases,
     names,
@@ -59,8 +60,8 @@ async def wait_before_suspending(
 async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
     """Implement the function `findKeptImage`, which takes `name`, `image` and `released`.
 
-    Return the live image as `current`, and the `image` to keep. They differ for a failed job, which
-    keeps its last successful image, or else `released`. Return nothing if the swarm does not know.
+    Return the `image` to keep, and as `failed` the live image of a failed job, which keeps its last
+    successful image, or else `released`. Return nothing if the swarm has no task of it.
     """
     image: str = arguments["image"]
 
@@ -70,12 +71,16 @@ async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
         if not ids:
             return {}
         live, tasks, nodes = await convergence.read_service(client, ids[0])
+        if not tasks:
+            # Swarm deletes the tasks of a node that has left.
+            return {}
         spec = Service(live)
         run = rollout_status.judge(live, tasks, nodes)
         # A first retry that is still running may succeed.
         has_failed = run.verdict is rollout_status.Verdict.FAILED or run.failures > len(
             run.running
         )
+        failed = ""
         if has_failed and one_off_jobs.is_unfinished(live, tasks, nodes):
             # One complete task of several does not show that their run has succeeded.
             has_one_task = (
@@ -83,12 +88,15 @@ async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
             )
             success = one_off_jobs.get_last_success(tasks if has_one_task else [])
             kept = success.image or arguments["released"]
+            failed = spec.image
         elif has_failed and one_off_jobs.is_declared(spec) and not spec.is_job:
             kept = arguments["released"]
+            # A server with `restart: "no"` may still run the tasks of its previous version.
+            failed = "" if any(Task(one).keeps_running for one in tasks) else spec.image
         else:
-            kept = spec.image if tasks and has_other_image(live, image) else image
+            kept = spec.image if has_other_image(live, image) else image
         # The program has chosen the credentials for the registry of `image`.
         is_pullable = names.get_registry(kept) == names.get_registry(image)
-        return {"image": kept if is_pullable else image, "current": spec.image}
+        return {"image": kept if is_pullable else image, "failed": failed}
 
     return await source.try_read(read) or {}
