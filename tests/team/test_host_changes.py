@@ -17,7 +17,8 @@ _ON_LABEL = {"placement": {"constraints": ["node.labels.tier == web"]}}
 def _count_tasks(lab):
     """Let new hosts boot slowly. Return a list of the number of web tasks after each change."""
     machines = lab.machines["dev"]
-    boot, changed = machines.boot, machines.changed
+    boot = machines.boot
+    changed = machines.changed
     counts = []
 
     def boot_slowly(name, *arguments, **options):
@@ -29,7 +30,8 @@ def _count_tasks(lab):
         counts.append(len(lab.tasks("notes_web")))
         return changed(what)
 
-    machines.boot, machines.changed = boot_slowly, count
+    machines.boot = boot_slowly
+    machines.changed = count
     return counts
 
 

@@ -106,7 +106,10 @@ def test_with_autolock_a_swarm_without_a_quorum_starts_anew():
         "If they are permanently lost, abandon this swarm, because a manager with "
         "autolock cannot continue"
     ) in finding.why
-    assert finding.command == f"{LEAVE.format(0)}make refresh FORCE=1 && make up"
+    assert (
+        finding.command
+        == f"{LEAVE.format(0)}make refresh FORCE=1 && make up KEEP_IMAGES=1"
+    )
 
 
 def test_the_only_manager_gets_a_new_certificate():
@@ -145,7 +148,7 @@ def test_with_autolock_nothing_brings_managers_with_expired_certificates_back():
     assert "To recover, abandon this swarm" in finding.why
     assert (
         finding.command
-        == f"{LEAVE.format(0)}{LEAVE.format(1)}make refresh FORCE=1 && make up"
+        == f"{LEAVE.format(0)}{LEAVE.format(1)}make refresh FORCE=1 && make up KEEP_IMAGES=1"
     )
 
 
