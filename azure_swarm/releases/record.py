@@ -331,6 +331,18 @@ class Record:
         for application in changed:
             self.rolled_back.pop(application, None)
 
+    def renew_ids(self, name: str, recreated: versions.Version) -> None:
+        """Record that a lost service has been recreated, which is not a change of it."""
+        lost = self.services[name]
+        self.services[name] = lost.renew_ids(lost, recreated)
+        for index, release in enumerate(self.releases):
+            if version := release.services.get(name):
+                services = {
+                    **release.services,
+                    name: version.renew_ids(lost, recreated),
+                }
+                self.releases[index] = dataclasses.replace(release, services=services)
+
     def confirm(self, application: str, checkout: origins.Origin) -> None:
         """Record that a checkout gives an application the services of the running release."""
         release = self.find_running()

@@ -121,6 +121,20 @@ class Version:
             changed.append(BACKEND_PORT)
         return changed
 
+    def renew_ids(self, lost: "Version", recreated: "Version") -> "Version":
+        """Return this version with the networks and secrets that a new swarm has recreated.
+
+        Their hashes contain IDs, so they would otherwise count as changed.
+        """
+        renewed = {
+            part: recreated.hashes[part]
+            for part in {"networks", "secrets"}
+            & self.hashes.keys()
+            & recreated.hashes.keys()
+            if self.hashes[part] == lost.hashes.get(part)
+        }
+        return dataclasses.replace(self, hashes={**self.hashes, **renewed})
+
     def can_restore(self, part: str) -> bool:
         """True if a rollback can restore a spec field: its value was recorded, or it was unset."""
         return part in self.values or part not in self.hashes

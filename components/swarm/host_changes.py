@@ -92,9 +92,9 @@ def _list_suitable(service: Service, nodes: Nodes) -> set[str]:
     excluded = [
         one.value for one in rules if one.key == "node.hostname" and not one.equal
     ]
-    return {
-        host
-        for host, plan in nodes.items()
-        if placement.can_run(service.source, plan)
-        and not any(host_names.matches(name, host) for name in excluded)
-    }
+    suitable = set()
+    for host, plan in nodes.items():
+        is_excluded = any(host_names.matches(name, host) for name in excluded)
+        if placement.can_run(service.source, plan) and not is_excluded:
+            suitable.add(host)
+    return suitable

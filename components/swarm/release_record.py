@@ -226,6 +226,11 @@ class ReleaseRecord(pulumi.ComponentResource):
         for name, service in declared.items():
             if await failures.list_succeeded([service.resource]):
                 deployed[name] = await self._read_version(name, configs)
+                resource = service.resource.pulumi_resource_name
+                if name in stored.services and not last_update.find(
+                    sdk.Service.token, resource
+                ):
+                    stored.renew_ids(name, deployed[name])
 
         if not is_partial:
             self._note_commit(deployed)

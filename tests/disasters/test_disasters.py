@@ -114,7 +114,7 @@ def test_all_managers_are_lost(ledger):
         env.make("refresh", "FORCE=1")
         for worker in ("worker-0", "worker-1"):
             env.make("ssh", f"HOST={worker}", "CMD=docker swarm leave")
-        env.make("up")
+        env.make("up", "KEEP_IMAGES=1")
 
     assert env.swarm_id() != swarm_id
 

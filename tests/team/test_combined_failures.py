@@ -219,3 +219,14 @@ def test_a_new_swarm_does_not_get_the_command_that_made_a_service_fail(fast_lab,
     _lose_swarm(hosts(), team.ada).follow(through=4)
 
     assert fast_lab.tasks("notes_web")
+
+
+def test_a_new_swarm_is_not_a_release(fast_lab, hosts):
+    team = one_source.Team(fast_lab)
+    team.release("v1", "v2")
+
+    _lose_swarm(hosts(), team.ada).finish()
+
+    assert len(team.ada.must("releases --json").json) == 2
+    assert "networks" not in team.ada.must("rollback --yes").text
+    assert team.serving() == {"v1"}

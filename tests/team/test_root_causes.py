@@ -215,7 +215,7 @@ def test_a_refresh_is_forced_only_if_all_managers_are_deleted(cluster):
 
     (finding,) = cluster.examine()
     assert finding["command"] == (
-        "azure-swarm refresh --force --cloud azure && azure-swarm up --cloud azure"
+        "azure-swarm refresh --force --cloud azure && azure-swarm up --keep-images --cloud azure"
     )
 
 

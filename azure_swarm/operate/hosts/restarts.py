@@ -274,8 +274,8 @@ class _Run:
         if self.client.wanted_managers == [host]:
             self._log(
                 host,
-                "is the only manager: services continue, "
-                "but nothing can be changed until it is back",
+                "is the only manager: only tasks on other hosts continue, "
+                "and nothing can be changed until it is back",
             )
 
         await self._hosts.run(host, _MARK)

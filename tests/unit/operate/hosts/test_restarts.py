@@ -303,7 +303,7 @@ def test_the_restart_of_the_only_manager_comes_with_a_warning():
 
     _restart(machines, "manager-0", log.append)
 
-    assert "is the only manager: services continue" in log[0]
+    assert "is the only manager: only tasks on other hosts continue" in log[0]
     assert _list_leftovers(machines) == []
 
 
