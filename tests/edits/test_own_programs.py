@@ -398,6 +398,6 @@ def test_a_refresh_of_one_cluster_keeps_the_other_in_the_state(
     test_power.replace_switch(monkeypatch)
     monkeypatch.setattr(state, "drop_back_references", lambda old: {**old, "new": True})
 
-    assert run("refresh", "east") == 0
+    assert run("refresh", "east", connect=lambda *_: {}) == 0
 
     assert run.pulumi.export == {**export, "new": True}

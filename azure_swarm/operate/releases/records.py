@@ -84,7 +84,7 @@ def check_age(stack: Stack) -> None:
 
     The state's promotion is then outdated, so mark it as unfinished: `up` keeps the images.
     """
-    for view in stack.list_clusters():
+    for view in stack.list_chosen():
         stored = release_state.read_record(view.export)
         if not stored.releases or not view.swarm.managers:
             continue
