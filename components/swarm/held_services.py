@@ -2,21 +2,21 @@
 
 import collections
 import dataclasses
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping
 
 import pulumi
 
-from azure_swarm import compose, failures
+from azure_swarm import compose
 from azure_swarm.components import inputs
-from azure_swarm.components.host import present
 from azure_swarm.components.swarm import (
     env_values,
     kept_code,
+    kept_jobs,
     release_record,
     service_images,
 )
 from azure_swarm.compose import secret_texts
-from azure_swarm.engine_api import ApiObject, Service, automation, one_off_jobs
+from azure_swarm.engine_api import ApiObject, Service
 from azure_swarm.releases import holds, record, versions
 
 
@@ -74,6 +74,10 @@ def decide(
                 groups[one.group][key] = held[one.name]
         is_held |= _follow_tags(images, wanted, groups.values())
 
+    suspended = {}
+    if update.keeps_images:
+        suspended = kept_jobs.suspend(model, update.record, images, candidates, held)
+
     decisions = {}
     for key, one in candidates.items():
         hold = held.get(one.name)
@@ -87,23 +91,11 @@ def decide(
             update.with_earlier_code.add(one.name)
             parts = kept_code.keep_ports(model, update, one)
             if update.keeps_images:
-                parts = {**parts, **_choose_values(update.record, one)}
+                parts = {**parts, **kept_code.keep_values(update.record, one)}
         update.kept_ports[one.name] = parts.get(versions.BACKEND_PORT, "")
-        is_suspended = is_held[key] if hold and hold.is_suspended else False
-        if update.keeps_images and _is_idle_job(update.record, one):
-            # Its rollback may be lifted, but it still has the older image.
-            is_suspended = True
-        elif not hold and images.find_kept(key) and _can_suspend(one.spec):
-            # An older migration may fail on the schema that a failed one has left.
-            is_suspended = images.has_failed_image(key)
-        if update.keeps_images and not hold and is_suspended is not False:
-            waiting = [
-                other.name
-                for name, other in candidates.items()
-                if key in model.depends_on.get(name, {})
-                and not (other.is_built or other.name in held or images.find_kept(name))
-            ]
-            is_suspended = _refuse_waiting(one.name, waiting, is_suspended)
+        is_suspended = suspended.get(key, False)
+        if hold and hold.is_suspended:
+            is_suspended = is_held[key]
         decisions[key] = Decision(
             wanted[key], secret_parts[key], hold, parts, is_held[key], is_suspended
         )
@@ -141,57 +133,6 @@ def _keeps_rejected(service: holds.Candidate, hold: record.Hold, kept: str) -> b
     """True if a failed rollback has left an image that the restored values may not suit."""
     is_restored = not kept or versions.is_same_image(kept, hold.target.image)
     return not (is_restored or service.spec.is_job or hold.is_suspended)
-
-
-def _refuse_waiting(
-    job: str, new_services: Sequence[str], is_suspended: pulumi.Input[bool]
-) -> pulumi.Output[bool]:
-    """Return whether a job is suspended, or end the update if new services wait for it."""
-
-    def check(is_known_suspended: bool) -> bool:
-        if is_known_suspended and new_services:
-            failures.explain(
-                f"Service '{new_services[0]}' would start without the job '{job}', which does "
-                "not run in this update. For a repair, leave that service out of the compose file."
-            )
-        return is_known_suspended
-
-    suspension: pulumi.Output[bool] = pulumi.Output.from_input(is_suspended)
-    return suspension.apply(check)
-
-
-def _choose_values(stored: record.Record, service: holds.Candidate) -> versions.Parts:
-    """Return the last working values of a failed service that was lost, and so has no fallback.
-
-    A service that still exists gets the compose file's values, which may be its fix.
-    """
-    changed = stored.list_working(service.name)[0].list_restorable(service.version)
-    if not changed or service.name not in stored.failed:
-        return {}
-    parts = ", ".join(sorted(changed))
-    if present.list_specs(service.name):
-        pulumi.warn(
-            f"Service '{service.name}' keeps its image, but gets values that may belong to "
-            f"the failed update: {parts}."
-        )
-        return {}
-    pulumi.warn(f"Service '{service.name}' is recreated with its last working {parts}.")
-    return changed
-
-
-def _can_suspend(spec: Service) -> bool:
-    """True for a job that runs in an update, unless it gets zero replicas."""
-    is_job = one_off_jobs.is_declared(spec) and not spec.backend_ports
-    return is_job and not automation.find_schedule(spec.source)
-
-
-def _is_idle_job(stored: record.Record, service: holds.Candidate) -> bool:
-    """True for a job that has zero replicas, although the user has not changed their number."""
-    recorded = stored.services.get(service.name)
-    if recorded and "replicas" in recorded.list_changes(service.version):
-        return False
-    deployed = map(Service, present.list_specs(service.name))
-    return service.spec.may_end and any(map(one_off_jobs.has_no_replicas, deployed))
 
 
 def _refuse_skipped_jobs(

@@ -1,4 +1,4 @@
-"""Finds the services whose code is older than their compose file, and keeps their ports."""
+"""Finds the services whose code is older than their compose file, and keeps what they need."""
 
 import pulumi
 
@@ -60,6 +60,25 @@ def keep_ports(
         f"than its compose file. The port changes when '{command}' deploys the matching code."
     )
     return {versions.BACKEND_PORT: ports}
+
+
+def keep_values(stored: record.Record, service: holds.Candidate) -> versions.Parts:
+    """Return the last working values of a failed service that was lost, and so has no fallback.
+
+    A service that still exists gets the compose file's values, which may be its fix.
+    """
+    changed = stored.list_working(service.name)[0].list_restorable(service.version)
+    if not changed or service.name not in stored.failed:
+        return {}
+    parts = ", ".join(sorted(changed))
+    if present.list_specs(service.name):
+        pulumi.warn(
+            f"Service '{service.name}' keeps its image, but gets values that may belong to "
+            f"the failed update: {parts}."
+        )
+        return {}
+    pulumi.warn(f"Service '{service.name}' is recreated with its last working {parts}.")
+    return changed
 
 
 def _list_numbers(

@@ -227,9 +227,8 @@ class ReleaseRecord(pulumi.ComponentResource):
             if await failures.list_succeeded([service.resource]):
                 deployed[name] = await self._read_version(name, configs)
                 resource = service.resource.pulumi_resource_name
-                if name in stored.services and not last_update.find(
-                    sdk.Service.token, resource
-                ):
+                is_created = not last_update.find(sdk.Service.token, resource)
+                if is_created and name in stored.services:
                     stored.renew_ids(name, deployed[name])
 
         if not is_partial:

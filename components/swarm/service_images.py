@@ -187,12 +187,11 @@ class ServiceImages:
         deployed = self._get_deployed(service)
         stored = self._update.record
         name = self._model.services[service]["Name"]
+        working = stored.list_working(name)
         if not deployed.image:
             # The service is new, or was lost together with its swarm.
-            return next((one.image for one in stored.list_working(name)), "")
-        # The image of a failed job is not part of any release.
-        # `_observe_kept` cannot see that failure once the job's tasks are gone with their node.
-        working = stored.list_working(name)
+            return working[0].image if working else ""
+        # `_observe_kept` cannot see a job's failure once its tasks are gone with their node.
         if one_off_jobs.is_declared(deployed) and name in stored.failed and working:
             return working[0].image
         return deployed.image

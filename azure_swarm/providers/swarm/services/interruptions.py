@@ -61,7 +61,7 @@ async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
     """Implement the function `findKeptImage`, which takes `name`, `image` and `released`.
 
     Return the `image` to keep, and as `failed` the live image of a failed job, which keeps its last
-    successful image, or else `released`. Return nothing if the swarm has no task of it.
+    successful image, or else `released`. Return nothing if the swarm has no evidence.
     """
     image: str = arguments["image"]
 
@@ -71,7 +71,7 @@ async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
         if not ids:
             return {}
         live, tasks, nodes = await convergence.read_service(client, ids[0])
-        if not tasks:
+        if not tasks and not automation.is_ended(live["Spec"]):
             # Swarm deletes the tasks of a node that has left.
             return {}
         spec = Service(live)
