@@ -24,8 +24,8 @@ from azure_swarm.engine_api import (
 _MOST_REJECTIONS = 3
 FAILED_STATES = ("failed", "rejected")
 """The states of a task that ended by itself, not because swarm stopped it."""
+ENDED_STATES = ("complete", "shutdown", "remove", "orphaned", *FAILED_STATES)
 _UPDATE_FAILED = ("paused", "rollback_started", "rollback_paused", "rollback_completed")
-_ENDED = ("complete", "shutdown", "failed", "rejected", "remove", "orphaned")
 _MOST_ERRORS = 3
 NO_IMAGE = "No such image"
 """All that a task says about a failed pull before Docker 29.6."""
@@ -129,7 +129,7 @@ def runs_once(service: ApiObject, tasks: Sequence[ApiObject]) -> bool:
 
 def is_resting(tasks: Sequence[ApiObject]) -> bool:
     """True if a periodic service has exited with 0, and waits for its restart delay."""
-    ended = find_latest(list_in(tasks, *_ENDED)).values()
+    ended = find_latest(list_in(tasks, *ENDED_STATES)).values()
     is_waiting = any(task["DesiredState"] == "ready" for task in tasks)
     return is_waiting and {Task(task).state for task in ended} == {"complete"}
 
@@ -329,7 +329,7 @@ def list_alive(
     return [
         task
         for task in tasks
-        if task["Status"]["State"] not in _ENDED
+        if task["Status"]["State"] not in ENDED_STATES
         and (not task.get("NodeID") or task["NodeID"] in ready)
     ]
 

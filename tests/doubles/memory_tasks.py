@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 Task = dict[str, Any]
 Service = dict[str, Any]
 
-_ENDED = ("shutdown", "failed", "rejected", "complete")
+_ENDED = ("shutdown", "failed", "rejected", "complete", "orphaned")
 _FAILED = ("failed", "rejected")
 _SECONDS = 5.0
 """The default of a restart's delay and of an update's monitor period."""

@@ -38,7 +38,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 from azure_swarm.providers.swarm.types import objects
 from azure_swarm.providers.swarm.volumes import anonymous_volumes
 
-_ENDED = ("complete", "failed", "rejected", "shutdown", "orphaned")
+_ENDED = rollout_status.ENDED_STATES
 _EXIT = re.compile(r"non-zero exit \((\d+)\)")
 _STOP_SECONDS = 60
 

@@ -18,8 +18,6 @@ from azure_swarm.engine_api import (
 )
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
-_ENDED = ("complete", "shutdown", *rollout_status.FAILED_STATES)
-
 
 async def end(
     client: SwarmClient,
@@ -34,7 +32,7 @@ async def end(
     path = f"/services/{service['ID']}"
     nodes = {task.get("NodeID") for task in tasks}
     mode = Service(spec).mode
-    ended = rollout_status.list_in(tasks, *_ENDED)
+    ended = rollout_status.list_in(tasks, *rollout_status.ENDED_STATES)
     is_over = len(ended) == len(tasks) and not automation.find_schedule(spec)
     if automation.is_parallel(spec) or (mode == "ReplicatedJob" and is_over):
         await client.change(path, _allow_no_task)

@@ -71,6 +71,19 @@ def test_a_single_task_is_ended_too_because_a_new_leader_would_repeat_it(
     assert list_states(provider).count("complete") == 1
 
 
+def test_an_orphaned_task_of_an_earlier_run_does_not_keep_the_run_open(provider):
+    job = fail_job(provider, {"ReplicatedJob": {}}, _ONCE)
+    objects = provider.swarm.objects
+    (task,) = objects.tasks.values()
+    task["Status"]["State"] = "orphaned"
+
+    with pytest.raises(kit.InitializationFailed, match="non-zero exit"):
+        provider.update(job)
+
+    assert "orphaned" in list_states(provider)
+    assert automation.is_ended(objects.stored["services"][job.id]["Spec"])
+
+
 def test_a_job_that_retries_forever_is_left_alone(provider):
     job = fail_job(provider, _TWO, {"Condition": "on-failure"})
 
