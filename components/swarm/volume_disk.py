@@ -103,7 +103,12 @@ def _refuse_rename(name: str, args: "VolumeDiskArgs") -> None:
     def find_refusal() -> str:
         for old in filter(present.find_disk_gib, sorted(existing - declared)):
             volumes = _list_stored(old)
-            if not set(volumes).issubset(args["cluster"].allow_data_loss):
+            if source := args.get("source"):
+                pulumi.warn(
+                    f"A copy of {source} replaces the data disk '{old}', because a renamed "
+                    "cluster is a new cluster. The copy lacks everything that was written later."
+                )
+            elif not set(volumes).issubset(args["cluster"].allow_data_loss):
                 return (
                     f"The empty data disk '{name}' would replace '{old}', because a renamed "
                     "cluster is a new cluster. Keep the old name. To start from a backup, set "
@@ -112,7 +117,7 @@ def _refuse_rename(name: str, args: "VolumeDiskArgs") -> None:
                 )
         return ""
 
-    if name not in existing and not args.get("source"):
+    if name not in existing:
         failures.check_at_end(find_refusal)
 
 

@@ -221,6 +221,21 @@ def test_a_renamed_cluster_needs_consent_to_lose_its_disk(request, kind):
     assert re.search(r"Delete +azure-native:compute:Disk", summary)
 
 
+def test_a_renamed_cluster_with_a_storage_source_gets_a_warning(fast_lab):
+    program = Program(fast_lab)
+    program.up()
+    source = (
+        "/subscriptions/s/resourceGroups/g/providers/Microsoft.Compute/snapshots/old"
+    )
+    program.add_input("storage_source", f'"{source}"')
+    program.edit(r'Cluster\(\s*"shop"', 'Cluster("store"')
+
+    preview = program.ada.pulumi("preview -s dev")
+
+    assert preview.code == 0, preview.text
+    assert f"{source} replaces the data disk 'shop-volumes'" in preview.text
+
+
 def test_a_new_cluster_may_be_declared_before_the_existing_cluster(fast_lab):
     program = Program(fast_lab)
     program.up()
