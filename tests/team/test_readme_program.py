@@ -225,7 +225,8 @@ def test_a_renamed_cluster_with_a_storage_source_gets_a_warning(fast_lab):
     program = Program(fast_lab)
     program.up()
     source = (
-        "/subscriptions/s/resourceGroups/g/providers/Microsoft.Compute/snapshots/old"
+        "/subscriptions/00000000-0000-0000-0000-000000000000/resourceGroups/backups"
+        "/providers/Microsoft.Compute/snapshots/old"
     )
     program.add_input("storage_source", f'"{source}"')
     program.edit(r'Cluster\(\s*"shop"', 'Cluster("store"')
