@@ -9,6 +9,7 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import shutil
 import socket
 import urllib.parse
@@ -51,6 +52,10 @@ def user(tmp_path_factory):
 def url(user):
     """The only public URL of the first release."""
     print(user.run("azure-swarm", "init", "--location", "swedencentral"))
+    # `web` depends on the mail catcher, so `init` only suggests disabling it.
+    override = user.repository / "deploy/compose.override.yaml"
+    _, key, services = override.read_text().partition("\nservices:")
+    override.write_text(key + re.sub(r"(?m)^#", "", services))
     user.run("azure-swarm", "setup")
     user.run("azure-swarm", "pulumi", "config", "set", "addressSpace", "10.67.0.0/16")
     user.run("azure-swarm", "up")
