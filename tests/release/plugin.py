@@ -85,3 +85,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     """Start recording."""
     config.pluginmanager.register(Recorder(config))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """After Ctrl-C, tear down the fixtures while their temporary folders still exist.
+
+    pytest would first unlock these folders, and delete them if there are three newer runs.
+    """
+    session._setupstate.teardown_exact(None)

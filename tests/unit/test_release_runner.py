@@ -26,8 +26,10 @@ def act(name):
         exec(plan)
 
 @pytest.fixture(scope="module")
-def environment():
+def environment(tmp_path_factory):
+    lock = tmp_path_factory.getbasetemp() / ".lock"
     yield
+    assert lock.exists(), "Another pytest process may have deleted the sandbox's state."
     act("cleanup")
 
 def test_first(): act("first")
