@@ -229,11 +229,18 @@ def test_a_database_without_a_volume_keeps_its_rows_in_the_advised_mount(fast_la
     _assert_survives_a_new_host(story, PGDATA)
 
 
-@pytest.mark.parametrize("source", ["./web", "./missing.db", "~/data"])
-def test_a_named_volume_replaces_a_refused_local_path(fast_lab, source):
+@pytest.mark.parametrize(
+    ("source", "advice"),
+    [
+        ("./web", "If it holds data, mount a named volume"),
+        ("./missing.db", "a named volume for data"),
+        ("~/data", "a named volume for data"),
+    ],
+)
+def test_a_named_volume_replaces_a_refused_local_path(fast_lab, source, advice):
     story = Story(fast_lab, db=service("old:/data"))
 
-    assert "a named volume for data" in story.refuse(db=service(f"{source}:/data"))
+    assert advice in story.refuse(db=service(f"{source}:/data"))
     with story.keeping():
         story.up(db=service("data:/data"))
 
