@@ -116,7 +116,8 @@ def test_the_draft_of_another_application_is_not_published(lab):
 
     ada.must(preview)
     ada.must(f"{up} --yes")
-    heads, newest, _first, deployed = ada.must(releases).stdout.splitlines()
+    table, verdict = ada.must(releases).stdout.split("\n\n")
+    heads, newest, _first, deployed = table.splitlines()
 
     assert lab.running() == {"web": "v2", "blog_web": "b1"}
     assert lab.tasks("blog_web") == tasks
@@ -125,6 +126,7 @@ def test_the_draft_of_another_application_is_not_published(lab):
     assert heads.split()[3:6] == ["commit", "blog", "notes"]
     assert newest.split()[4:6] == [blog.git("rev-parse", "HEAD")[:10], commit[:10]]
     assert deployed == f"The deployed commit is {commit[:10]}."
+    assert verdict.startswith(f"Healthy. Release 2, commit {commit[:10]} (blog at ")
 
 
 @pytest.mark.long
