@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import contextvars
 import functools
 import json
 import math
@@ -41,6 +42,9 @@ _RETURN_SECONDS = 30
 _ABSENCE_SECONDS = 30
 # How long a preview waits for a response.
 _PREVIEW_SECONDS = 20
+# True within `try_read`. Such a read may run before the update has made a manager available,
+# so only other optional reads reuse its failed search.
+_IS_OPTIONAL = contextvars.ContextVar("is_optional", default=False)
 _T = TypeVar("_T")
 _Filters = Mapping[str, Sequence[str]]
 _Listing = asyncio.Task[list[ApiObject] | None]
@@ -90,6 +94,7 @@ class SwarmClient:
         """Whether a manager has responded in this run."""
         self._absence: NoManager | QuorumLost | None = None
         self._absent_until = 0.0
+        self._was_search_optional = False
         # The IP addresses of managers without a leader, by host.
         self._leaderless: dict[str, str] = {}
         # The reason why each unreachable host failed to respond.
@@ -179,6 +184,7 @@ class SwarmClient:
                     return await self.hosts.engine(self._manager)
             self._manager = ""
             self._manager = await self._find_manager()
+            self._absence = None
             self.has_answered = True
             return await self.hosts.engine(self._manager)
 
@@ -212,7 +218,9 @@ class SwarmClient:
         Waits for a leader election to finish, and for managers that responded earlier in this run
         to come back.
         """
-        if self._absence is not None and waiting.get_time() < self._absent_until:
+        is_recent = waiting.get_time() < self._absent_until
+        may_reuse = _IS_OPTIONAL.get() or not self._was_search_optional
+        if self._absence is not None and is_recent and may_reuse:
             # A copy, since each raise adds to the traceback of an exception.
             raise type(self._absence)(str(self._absence))
 
@@ -249,6 +257,7 @@ class SwarmClient:
         else:
             self._absence = make_no_manager(states, self._causes)
         self._absent_until = waiting.get_time() + _ABSENCE_SECONDS
+        self._was_search_optional = _IS_OPTIONAL.get()
         raise self._absence
 
     async def _inspect_managers(self, states: dict[str, str]) -> str:
@@ -446,12 +455,13 @@ class SwarmClientSource:
         return self._client
 
     async def try_read(self, read: Callable[[SwarmClient], Awaitable[_T]]) -> _T | None:
-        """Call `read` with the swarm client during a preview, and return its result.
+        """Call `read` with the swarm client and return its result, which is optional.
 
         Return None if the swarm is not yet known, does not exist or does not respond in time.
         """
         if self._client is None:
             return None
+        token = _IS_OPTIONAL.set(True)
         try:
             async with asyncio.timeout(_PREVIEW_SECONDS):
                 return await read(self._client)
@@ -463,6 +473,8 @@ class SwarmClientSource:
             TimeoutError,
         ):
             return None
+        finally:
+            _IS_OPTIONAL.reset(token)
 
     def get(self) -> SwarmClient:
         """Return the client.

@@ -9,7 +9,10 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import EngineError
 from azure_swarm.providers.swarm.transport.manager_errors import NoManager, QuorumLost
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    SwarmClient,
+    SwarmClientSource,
+)
 from tests.doubles import memory_engine, memory_swarm, swarm_provider, virtual_time
 
 
@@ -216,6 +219,71 @@ def test_many_requests_query_a_lost_host_only_once():
 
     assert _use(machines, ["manager-0"], use) == [False] * 10
     assert machines.requests == 1
+
+
+def _make_source(client):
+    source = SwarmClientSource()
+    source.set(client)
+    return source
+
+
+async def _race_with_read(source, operation, turns):
+    """Start an optional read, as `up --keep-images` does, some turns after an operation."""
+    running = asyncio.ensure_future(operation)
+    for _ in range(turns):
+        await asyncio.sleep(0)
+    await source.try_read(SwarmClient.list_services)
+    return await running
+
+
+@pytest.mark.parametrize("turns", range(20))
+def test_a_swarm_starts_although_a_concurrent_read_has_found_no_manager(turns):
+    provider = swarm_provider.SwarmProvider("manager-0", "manager-1", "manager-2")
+
+    async def use(client):
+        source = _make_source(client)
+        swarm = swarm_provider.make_type("Swarm", source)
+        inputs = swarm.check({"managers": provider.managers}, {}).inputs
+        creation = swarm.create(provider.context(), inputs)
+        return await _race_with_read(source, creation, turns)
+
+    assert _use(provider.machines, provider.managers, use).id == provider.swarm.id
+
+
+@pytest.mark.parametrize(
+    ("attribute", "before", "after"),
+    [("up", False, True), ("state", "locked", "active")],
+    ids=["unreachable", "locked"],
+)
+def test_a_request_finds_a_manager_that_an_optional_read_has_missed(
+    attribute, before, after
+):
+    provider = swarm_provider.SwarmProvider("manager-0")
+    provider.join_all()
+    machine = provider.machines.all["manager-0"]
+
+    async def use(client):
+        setattr(machine, attribute, before)
+        assert await _make_source(client).try_read(SwarmClient.cluster_id) is None
+        setattr(machine, attribute, after)
+        return await client.cluster_id(), client.lacks_leader
+
+    assert _use(provider.machines, provider.managers, use) == (provider.swarm.id, False)
+
+
+def test_optional_reads_share_one_failed_search_and_requests_share_another():
+    machines = _CountingMachines()
+
+    async def use(client):
+        for _ in range(5):
+            await _make_source(client).try_read(SwarmClient.cluster_id)
+        for _ in range(5):
+            await client.exists()
+            await _make_source(client).try_read(SwarmClient.cluster_id)
+
+    _use(machines, ["manager-0"], use)
+
+    assert machines.requests == 2
 
 
 def test_an_expected_manager_is_queried_again():
