@@ -226,13 +226,10 @@ class ServiceImages:
         kept = self.find_kept(service)
         working = self._update.record.list_working(name)
         released = working[0].image if working else kept
-        found = await pulumi.runtime.invoke_async(
-            "swarm:index:findKeptImage",
-            {"name": name, "image": kept, "released": released},
-            pulumi.InvokeOptions(provider=self._cluster.provider),
-        )
-        images = {"image": kept, "failed": "", **(found or {})}
-        if name in self._update.record.failed and "failed" not in (found or {}):
+        arguments = {"name": name, "image": kept, "released": released}
+        found = await self._invoke("swarm:index:findKeptImage", arguments)
+        images = {"image": kept, "failed": "", **found}
+        if name in self._update.record.failed and "failed" not in found:
             images["failed"] = self._get_deployed(service).image
         is_outdated = not versions.is_same_image(images["image"], kept)
         if is_outdated and name in self._update.record.holds:
@@ -297,12 +294,21 @@ class ServiceImages:
     async def _inspect(self, image: str, login: pulumi.Input[Any]) -> Mapping[str, Any]:
         """Let a manager look up an image in its registry."""
         known = await pulumi.Output.from_input(login).future()
-        found = await pulumi.runtime.invoke_async(
-            "swarm:index:inspectImage",
-            {"image": image, "registryAuth": pulumi.Output.secret(known)},
-            pulumi.InvokeOptions(provider=self._cluster.provider),
-        )
-        return found or {}
+        arguments = {"image": image, "registryAuth": pulumi.Output.secret(known)}
+        return await self._invoke("swarm:index:inspectImage", arguments)
+
+    async def _invoke(self, token: str, arguments: pulumi.Inputs) -> Mapping[str, Any]:
+        """Query the swarm now, and after the managers' update if the first result is empty.
+
+        That update may unlock the swarm or repair its SSH route. It may also remove nodes
+        together with their tasks, so the first query must not wait for it.
+        """
+        options = pulumi.InvokeOptions(provider=self._cluster.provider)
+        found = await pulumi.runtime.invoke_async(token, arguments, options) or {}
+        if any(found.values()) or pulumi.runtime.is_dry_run():
+            return found
+        await failures.list_succeeded(self._cluster.managers)
+        return await pulumi.runtime.invoke_async(token, arguments, options) or {}
 
     def _find_digest(self, service: str) -> str | None:
         """Return the promoted or pinned digest of a built service."""

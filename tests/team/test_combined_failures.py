@@ -6,7 +6,7 @@ import pytest
 
 from azure_swarm.engine_api import homes
 from tests.doubles import virtual_time
-from tests.team import one_source, outages, runbooks, test_routes
+from tests.team import one_source, outages, runbooks, test_jobs, test_routes
 from tests.team.data_story import UP, Story, service
 
 _CENTURY = 36_500 * 86_400
@@ -86,6 +86,29 @@ def test_a_new_swarm_has_neither_the_failed_code_nor_an_older_migration(
 
     assert fast_lab.running() | {"migrate": "v2"} == running
     assert team.migrations == ([] if failing == "migrate" else ["v2"])
+
+
+@pytest.mark.parametrize("outcome", ["killed", "failed"])
+def test_a_repair_of_a_locked_swarm_keeps_the_images_of_an_unrecorded_update(
+    fast_lab, hosts, outcome
+):
+    team = one_source.Team(fast_lab)
+    team.ada.set("dev", autolock="true")
+    team.release("v1")
+    team.commit("v2")
+    if outcome == "killed":
+        test_jobs.kill_migration(team)
+        team.ada.pulumi(test_jobs.CANCEL)
+        test_jobs.end_tasks(fast_lab, "notes_migrate")
+    else:
+        team.fail_migration("v2")
+        assert team.ada.pulumi(test_jobs.PLAIN_UP).code
+    before = fast_lab.running()["worker"], team.migrations.copy()
+    hosts().lock("manager-0")
+
+    team.ada.must(test_jobs.KEEP_IMAGES)
+
+    assert (fast_lab.running()["worker"], team.migrations) == before
 
 
 def test_a_new_swarm_gets_the_proxies_again(fast_lab, hosts):
