@@ -198,6 +198,7 @@ def test_the_sites_are_back_after_a_sleep(env):
     assert f"https://{SHOP}" in env.make("wake")
 
 
+@pytest.mark.independent
 def test_without_sites_the_shop_is_on_port_80_again(env):
     address = env.address
     env.pulumi("config", "rm", "--path", "applications[1]")
