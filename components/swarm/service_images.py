@@ -228,6 +228,12 @@ class ServiceImages:
         released = working[0].image if working else kept
         arguments = {"name": name, "image": kept, "released": released}
         found = await self._invoke("swarm:index:findKeptImage", arguments)
+        if found.get("unreachable"):
+            failures.explain(
+                "The running images are unknown, because no manager responds. Run "
+                f"'{env_values.make_hints().make('doctor')}' to find the cause, and then "
+                "repeat this update."
+            )
         images = {"image": kept, "failed": "", **found}
         if name in self._update.record.failed and "failed" not in found:
             images["failed"] = self._get_deployed(service).image
@@ -307,7 +313,8 @@ class ServiceImages:
         found = await pulumi.runtime.invoke_async(token, arguments, options) or {}
         if any(found.values()) or pulumi.runtime.is_dry_run():
             return found
-        await failures.list_succeeded(self._cluster.managers)
+        managers = await failures.list_succeeded(self._cluster.managers)
+        arguments = {**arguments, "expectsManager": bool(managers)}
         return await pulumi.runtime.invoke_async(token, arguments, options) or {}
 
     def _find_digest(self, service: str) -> str | None:

@@ -14,7 +14,7 @@ from azure_swarm.providers.swarm.transport import manager_errors
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
 from azure_swarm.sandbox import driver, store, topology
 from azure_swarm.sandbox.types import disks
-from tests.doubles import memory_swarm
+from tests.doubles import memory_swarm, virtual_time
 from tests.team import lab as labs
 
 JUMP = "net-jump"
@@ -31,6 +31,9 @@ class Outages:
         self.unreachable = set()
         self.operations = []
         """Azure's successful power operations, such as `start manager-0`."""
+        self.jump_boot_seconds = 0
+        """How long a jump host refuses connections, from the first one that it gets."""
+        self._first_connection_at = None
         self._used_gib = 0
         reach = labs.Machines._reach
 
@@ -39,7 +42,8 @@ class Outages:
             exists = [
                 _get_host(one.id) for one in self._records.list_of(topology.MACHINE)
             ]
-            if JUMP not in exists or down & {JUMP, host_names.strip_generation(host)}:
+            has_route = JUMP in exists and self._try_jump_host()
+            if not has_route or down & {JUMP, host_names.strip_generation(host)}:
                 machines.step()
                 raise HostUnreachable(f"Host '{host}' cannot be reached over SSH.")
             return reach(machines, host)
@@ -143,6 +147,13 @@ class Outages:
 
     def _list_own(self, token):
         return [one for one in self._records.list_in(_GROUP) if one.token == token]
+
+    def _try_jump_host(self):
+        if not self.jump_boot_seconds:
+            return True
+        now = virtual_time.get_time()
+        self._first_connection_at = self._first_connection_at or now
+        return now >= self._first_connection_at + self.jump_boot_seconds
 
     def _support_doctor(self, monkeypatch):
         """Let hosts return health reports, and skip the login to the registry."""

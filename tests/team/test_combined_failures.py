@@ -88,27 +88,82 @@ def test_a_new_swarm_has_neither_the_failed_code_nor_an_older_migration(
     assert team.migrations == ([] if failing == "migrate" else ["v2"])
 
 
+def _leave_unrecorded_update(team, outcome):
+    """Let a plain `pulumi up` be killed or fail, and return what must not change afterwards."""
+    team.release("v1")
+    team.commit("v2")
+    if outcome == "killed":
+        test_jobs.kill_migration(team)
+        team.ada.pulumi(test_jobs.CANCEL)
+        test_jobs.end_tasks(team.lab, "notes_migrate")
+    else:
+        team.fail_migration("v2")
+        assert team.ada.pulumi(test_jobs.PLAIN_UP).code
+    return _observe(team)
+
+
+def _observe(team):
+    return team.lab.running()["worker"], team.migrations.copy()
+
+
 @pytest.mark.parametrize("outcome", ["killed", "failed"])
 def test_a_repair_of_a_locked_swarm_keeps_the_images_of_an_unrecorded_update(
     fast_lab, hosts, outcome
 ):
     team = one_source.Team(fast_lab)
     team.ada.set("dev", autolock="true")
-    team.release("v1")
-    team.commit("v2")
-    if outcome == "killed":
-        test_jobs.kill_migration(team)
-        team.ada.pulumi(test_jobs.CANCEL)
-        test_jobs.end_tasks(fast_lab, "notes_migrate")
-    else:
-        team.fail_migration("v2")
-        assert team.ada.pulumi(test_jobs.PLAIN_UP).code
-    before = fast_lab.running()["worker"], team.migrations.copy()
+    before = _leave_unrecorded_update(team, outcome)
     hosts().lock("manager-0")
 
     team.ada.must(test_jobs.KEEP_IMAGES)
 
-    assert (fast_lab.running()["worker"], team.migrations) == before
+    assert _observe(team) == before
+
+
+@pytest.mark.parametrize("outcome", ["killed", "failed"])
+def test_a_repair_waits_for_a_new_jump_host_to_find_the_running_images(
+    fast_lab, hosts, outcome
+):
+    team = one_source.Team(fast_lab)
+    before = _leave_unrecorded_update(team, outcome)
+    failures = hosts()
+    failures.delete(outages.JUMP)
+    failures.jump_boot_seconds = 120
+
+    runbook = runbooks.Runbook("The jump host is lost", team.ada)
+    runbook.skip(2)
+    runbook.follow(through=3)
+
+    assert _observe(team) == before
+
+
+def test_a_repair_waits_for_a_new_jump_host_to_read_the_routes(fast_lab, hosts):
+    ada = test_routes.start(fast_lab)
+    failures = hosts()
+    failures.delete(outages.JUMP)
+    failures.jump_boot_seconds = 120
+
+    runbook = runbooks.Runbook("The jump host is lost", ada)
+    runbook.skip(2)
+    runbook.finish()
+
+
+def test_a_repair_stops_if_it_cannot_find_the_running_images(fast_lab, hosts):
+    team = one_source.Team(fast_lab)
+    before = _leave_unrecorded_update(team, "killed")
+    hosts().hang(outages.JUMP)
+
+    refused = team.ada.run(test_jobs.KEEP_IMAGES)
+
+    assert refused.code
+    assert (
+        "The running images are unknown, because no manager responds. Run "
+        "'azure-swarm doctor --cloud azure' to find the cause, and then repeat this update."
+    ) in refused.text
+    assert "azure-swarm recover" in team.ada.run("doctor").text
+    team.ada.must("recover --yes")
+    team.ada.must(test_jobs.KEEP_IMAGES)
+    assert _observe(team) == before
 
 
 def test_a_new_swarm_gets_the_proxies_again(fast_lab, hosts):

@@ -62,6 +62,7 @@ async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
 
     Return the `image` to keep, and as `failed` the live image of a failed job, which keeps its last
     successful image, or else `released`. Return nothing if the swarm has no evidence.
+    With `expectsManager`, wait for a manager, and return `unreachable` if none responds.
     """
     image: str = arguments["image"]
 
@@ -99,4 +100,7 @@ async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
         is_pullable = names.get_registry(kept) == names.get_registry(image)
         return {"image": kept if is_pullable else image, "failed": failed}
 
-    return await source.try_read(read) or {}
+    if not arguments.get("expectsManager"):
+        return await source.try_read(read) or {}
+    found = await source.wait_to_read(read)
+    return {"unreachable": True} if found is None else found

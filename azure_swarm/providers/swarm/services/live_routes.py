@@ -25,8 +25,10 @@ async def read(source: SwarmClientSource, args: kit.Plain) -> kit.Plain:
         return {"routes": values.Secret(await _read(client))}
 
     try:
-        reading = source.try_read(ask) if args["preview"] else ask(source.get())
-        return await reading or {}
+        if args["preview"]:
+            return await source.try_read(ask) or {}
+        # The last attempt raises the reason why no manager responds.
+        return await source.wait_to_read(ask) or await ask(source.get())
     except kit.ResourceError as error:
         return {"error": str(error)}
 

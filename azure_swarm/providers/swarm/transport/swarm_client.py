@@ -30,6 +30,8 @@ from azure_swarm.providers.swarm.transport.manager_errors import (
     make_quorum_lost,
 )
 
+ACCESS_SECONDS = 180
+"""How long to wait for an SSH route to the hosts, because a new jump host may still be booting."""
 _CONFLICT = "update out of sequence"
 _ELECTION_SECONDS = 60
 _ELSEWHERE = "in another swarm"
@@ -475,6 +477,18 @@ class SwarmClientSource:
             return None
         finally:
             _IS_OPTIONAL.reset(token)
+
+    async def wait_to_read(
+        self, read: Callable[[SwarmClient], Awaitable[_T]]
+    ) -> _T | None:
+        """Repeat `try_read` until the swarm responds, or return None after `ACCESS_SECONDS`."""
+        with contextlib.suppress(waiting.DeadlineReached):
+            return await waiting.wait_for(
+                "a manager to respond",
+                lambda _waiter: self.try_read(read),
+                seconds=ACCESS_SECONDS,
+            )
+        return None
 
     def get(self) -> SwarmClient:
         """Return the client.

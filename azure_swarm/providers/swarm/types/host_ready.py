@@ -14,12 +14,13 @@ from azure_swarm.providers.swarm.transport.hosts import (
     EngineError,
     HostUnreachable,
 )
-from azure_swarm.providers.swarm.transport.swarm_client import SwarmClientSource
+from azure_swarm.providers.swarm.transport.swarm_client import (
+    ACCESS_SECONDS,
+    SwarmClientSource,
+)
 
 _READY_SECONDS = 900
 _LOGIN_SECONDS = 20
-# A new jump host may still be booting.
-_ACCESS_SECONDS = 180
 _FINISHED = ("done", "disabled")
 # Hosts of earlier releases do not have our script, and an existing machine may not have
 # cloud-init. The exit status is ignored, because cloud-init 23 and newer exit with 2 even
@@ -317,7 +318,7 @@ class HostReady(kit.ResourceType):
 
         what = f"a host to respond through the new access method '{access}'"
         context.progress(f"waiting for {what}")
-        seconds = context.timeout or _ACCESS_SECONDS
+        seconds = context.timeout or ACCESS_SECONDS
         try:
             await waiting.wait_for(what, probe, seconds=seconds)
         except waiting.DeadlineReached as error:
