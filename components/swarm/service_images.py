@@ -228,11 +228,9 @@ class ServiceImages:
         released = working[0].image if working else kept
         arguments = {"name": name, "image": kept, "released": released}
         found = await self._invoke("swarm:index:findKeptImage", arguments)
-        if found.get("unreachable"):
+        if error := found.get("error"):
             failures.explain(
-                "The running images are unknown, because no manager responds. Run "
-                f"'{env_values.make_hints().make('doctor')}' to find the cause, and then "
-                "repeat this update."
+                f"The update stops, because the running images could not be read. {error}"
             )
         images = {"image": kept, "failed": "", **found}
         if name in self._update.record.failed and "failed" not in found:

@@ -5,6 +5,7 @@ import re
 import pytest
 
 from azure_swarm.engine_api import homes
+from azure_swarm.providers.swarm.transport import swarm_client
 from tests.doubles import virtual_time
 from tests.team import one_source, outages, runbooks, test_jobs, test_routes
 from tests.team.data_story import UP, Story, service
@@ -128,7 +129,7 @@ def test_a_repair_waits_for_a_new_jump_host_to_find_the_running_images(
     before = _leave_unrecorded_update(team, outcome)
     failures = hosts()
     failures.delete(outages.JUMP)
-    failures.jump_boot_seconds = 120
+    failures.jump_boot_seconds = swarm_client.ACCESS_SECONDS - 1
 
     runbook = runbooks.Runbook("The jump host is lost", team.ada)
     runbook.skip(2)
@@ -157,11 +158,30 @@ def test_a_repair_stops_if_it_cannot_find_the_running_images(fast_lab, hosts):
 
     assert refused.code
     assert (
-        "The running images are unknown, because no manager responds. Run "
-        "'azure-swarm doctor --cloud azure' to find the cause, and then repeat this update."
+        "The update stops, because the running images could not be read. "
+        "No manager of the swarm responds"
     ) in refused.text
     assert "azure-swarm recover" in team.ada.run("doctor").text
     team.ada.must("recover --yes")
+    team.ada.must(test_jobs.KEEP_IMAGES)
+    assert _observe(team) == before
+
+
+def test_a_repair_reports_a_lock_that_a_booting_jump_host_has_hidden(fast_lab, hosts):
+    team = one_source.Team(fast_lab)
+    team.ada.set("dev", autolock="true")
+    before = _leave_unrecorded_update(team, "failed")
+    failures = hosts()
+    failures.lock("manager-0")
+    failures.delete(outages.JUMP)
+    failures.jump_boot_seconds = 60
+    team.ada.must("refresh --yes")
+
+    refused = team.ada.run(test_jobs.KEEP_IMAGES)
+
+    assert (
+        "could not be read. The swarm is locked until 'unlock' or 'up'" in refused.text
+    )
     team.ada.must(test_jobs.KEEP_IMAGES)
     assert _observe(team) == before
 

@@ -12,7 +12,7 @@ from azure_swarm.engine_api import (
     one_off_jobs,
     rollout_status,
 )
-from azure_swarm.providers.kit import Context, Plain
+from azure_swarm.providers.kit import Context, Plain, ResourceError
 from azure_swarm.providers.swarm.services import convergence, images
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import (
@@ -62,7 +62,7 @@ async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
 
     Return the `image` to keep, and as `failed` the live image of a failed job, which keeps its last
     successful image, or else `released`. Return nothing if the swarm has no evidence.
-    With `expectsManager`, wait for a manager, and return `unreachable` if none responds.
+    With `expectsManager`, wait for a manager, and return an `error` if none responds.
     """
     image: str = arguments["image"]
 
@@ -102,5 +102,7 @@ async def find_kept_image(source: SwarmClientSource, arguments: Plain) -> Plain:
 
     if not arguments.get("expectsManager"):
         return await source.try_read(read) or {}
-    found = await source.wait_to_read(read)
-    return {"unreachable": True} if found is None else found
+    try:
+        return await source.wait_to_read(read)
+    except ResourceError as error:
+        return {"error": str(error)}

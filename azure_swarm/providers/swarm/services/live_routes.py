@@ -25,10 +25,8 @@ async def read(source: SwarmClientSource, args: kit.Plain) -> kit.Plain:
         return {"routes": values.Secret(await _read(client))}
 
     try:
-        if args["preview"]:
-            return await source.try_read(ask) or {}
-        # The last attempt raises the reason why no manager responds.
-        return await source.wait_to_read(ask) or await ask(source.get())
+        reading = source.try_read(ask) if args["preview"] else source.wait_to_read(ask)
+        return await reading or {}
     except kit.ResourceError as error:
         return {"error": str(error)}
 

@@ -478,17 +478,18 @@ class SwarmClientSource:
         finally:
             _IS_OPTIONAL.reset(token)
 
-    async def wait_to_read(
-        self, read: Callable[[SwarmClient], Awaitable[_T]]
-    ) -> _T | None:
-        """Repeat `try_read` until the swarm responds, or return None after `ACCESS_SECONDS`."""
+    async def wait_to_read(self, read: Callable[[SwarmClient], Awaitable[_T]]) -> _T:
+        """Call `read` as soon as the swarm responds, and return its result.
+
+        After `ACCESS_SECONDS`, a last attempt raises a `ResourceError` with the cause.
+        """
         with contextlib.suppress(waiting.DeadlineReached):
             return await waiting.wait_for(
                 "a manager to respond",
                 lambda _waiter: self.try_read(read),
                 seconds=ACCESS_SECONDS,
             )
-        return None
+        return await read(self.get())
 
     def get(self) -> SwarmClient:
         """Return the client.
