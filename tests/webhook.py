@@ -55,6 +55,15 @@ class Receiver(http.server.ThreadingHTTPServer):
             if alert.status == "firing" and alert.received >= since
         ]
 
+    def list_unresolved(self, name):
+        """List the alerts with this name whose latest notification says that they fire."""
+        latest = {frozenset(alert.labels.items()): alert for alert in self.alerts}
+        return [
+            alert
+            for alert in latest.values()
+            if alert.status == "firing" and alert.labels["alertname"] == name
+        ]
+
     def wait_for(self, name, seconds, since=0.0, **labels):
         """Return the first firing alert with this name and these labels."""
         wanted = {"alertname": name, **labels}

@@ -121,6 +121,12 @@ class Prod:
             return sorted(states) == ["Leader", "Reachable", "Reachable"]
 
         waiting.wait_for(is_healthy, 180, "all managers are back")
+        # Otherwise, a late notification would count as the alert of the next outage.
+        waiting.wait_for(
+            lambda: not self.hook.list_unresolved("HostDown"),
+            ALERT_SECONDS,
+            "the alert of the previous outage is resolved",
+        )
 
 
 @pytest.fixture(scope="module")
