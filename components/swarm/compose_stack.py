@@ -629,6 +629,7 @@ class ComposeStack(pulumi.ComponentResource):
                 resource=self.services[service],
                 image=wanted.image,
                 source=wanted.actual_source,
+                chosen_image=self.images[service],
                 secret_parts=decision.secret_parts,
                 is_kept=bool(self._images.find_kept(service)),
                 is_job=view.is_job,

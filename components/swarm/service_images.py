@@ -201,7 +201,7 @@ class ServiceImages:
         stored = self._update.record
         name = self._model.services[service]["Name"]
         if not self._get_deployed(service).image:
-            return name in stored.failed
+            return stored.has_failed_new_image(name)
         is_new = bool(stored.releases and not stored.list_working(name))
 
         def compare(images: Mapping[str, str]) -> bool:

@@ -89,6 +89,79 @@ def test_a_new_swarm_has_neither_the_failed_code_nor_an_older_migration(
     assert team.migrations == ([] if failing == "migrate" else ["v2"])
 
 
+def _release_with_database(lab):
+    team = one_source.Team(lab, db=service("/data", command=["db"]))
+    team.edit("migrate", depends_on=["db"])
+    team.release("v1")
+    return team
+
+
+@pytest.mark.parametrize("failing", ["manager", "db"])
+def test_a_new_swarm_runs_the_migration_at_the_second_attempt(fast_lab, hosts, failing):
+    team = _release_with_database(fast_lab)
+    failures = hosts()
+    runbook = _lose_swarm(failures, team.ada)
+    if failing == "manager":
+        failures.unreachable.add("manager-0")
+    fast_lab.fails = lambda container: container.get("Args") == [failing]
+    assert team.ada.run(test_jobs.KEEP_IMAGES).code
+    failures.unreachable.clear()
+    fast_lab.fails = lambda container: False
+
+    runbook.finish()
+
+    assert team.migrations == ["v1", "v1"]
+
+
+def test_a_new_swarm_runs_the_migration_after_a_failed_build(fast_lab, hosts):
+    team = one_source.Team(fast_lab)
+    team.release("v1")
+    team.commit("typo")
+    assert team.ada.run(UP).code
+
+    _lose_swarm(hosts(), team.ada).follow(through=4)
+
+    assert team.migrations == ["v1", "v1"]
+
+
+def _fail_repair(team):
+    """Let `up --keep-images` fail at the database, so that it skips the migration."""
+    team.edit("db", command=["typo"])
+    team.lab.fails = lambda container: container.get("Args") == ["typo"]
+    assert team.ada.run(test_jobs.KEEP_IMAGES).code
+    team.edit("db", command=["db"])
+
+
+@pytest.mark.parametrize(
+    ("steps", "migrations"),
+    [
+        (["repair"], ["v1"]),
+        (["up", "repair"], []),
+        (["repair", "up"], []),
+        (["plain up", "repair"], []),
+        (["repair", "plain up"], []),
+    ],
+)
+def test_a_failed_repair_does_not_decide_whether_a_new_swarm_runs_the_migration(
+    fast_lab, hosts, steps, migrations
+):
+    team = _release_with_database(fast_lab)
+    team.commit("v2")
+    for step in steps:
+        team.fail_migration("v2")
+        if step == "repair":
+            _fail_repair(team)
+        elif step == "up":
+            assert team.ada.run(UP).code
+        else:
+            assert team.ada.pulumi(test_jobs.PLAIN_UP).code
+    team.migrations.clear()
+
+    _lose_swarm(hosts(), team.ada).follow(through=4)
+
+    assert team.migrations == migrations
+
+
 def _leave_unrecorded_update(team, outcome):
     """Let a plain `pulumi up` be killed or fail, and return what must not change afterwards."""
     team.release("v1")
@@ -134,6 +207,22 @@ def test_a_repair_waits_for_a_new_jump_host_to_find_the_running_images(
     runbook = runbooks.Runbook("The jump host is lost", team.ada)
     runbook.skip(2)
     runbook.follow(through=3)
+
+    assert _observe(team) == before
+
+
+def test_a_swarm_setting_succeeds_once_the_new_jump_host_has_booted(fast_lab, hosts):
+    team = one_source.Team(fast_lab)
+    before = _leave_unrecorded_update(team, "killed")
+    team.ada.set("dev", tokenRotation="again")
+    failures = hosts()
+    failures.delete(outages.JUMP)
+    failures.jump_boot_seconds = 90
+    team.ada.must("refresh --yes")
+    assert team.ada.run(test_jobs.KEEP_IMAGES).code
+    failures.jump_boot_seconds = 0
+
+    team.ada.must(test_jobs.KEEP_IMAGES)
 
     assert _observe(team) == before
 

@@ -68,12 +68,12 @@ def save_unrecorded(stack: Stack) -> None:
             view.export, stored, {}
         ).items():
             working = stored.list_working(name)
-            if not working or name in (*stored.holds, *stored.failed):
+            if not working or name in stored.holds or stored.has_failed_new_image(name):
                 continue
             if versions.is_same_image(working[0].image, version.image):
                 continue
             if entries[name].get("initErrors"):
-                stored.failed.append(name)
+                stored.add_failed_image(name)
             else:
                 stored.unreleased[name] = version
         store(view, stored)
