@@ -44,6 +44,10 @@ _INSTALL_PINNED = f"{_FOLDER}/install-pinned-docker.sh"
 _HARDEN = f"{_FOLDER}/harden.sh"
 # Not for running hosts, whose containers forward their DNS queries to the stub resolver.
 _RESOLVED = "/etc/systemd/resolved.conf.d/50-azure-swarm.conf"
+# A manager older than Docker 28 stops offering ALPN when it is promoted or renews its
+# certificate, and newer engines would then refuse to join it (docs/adr/hosts.md).
+_OLDER_MANAGERS = "/etc/systemd/system/docker.service.d/50-azure-swarm-join.conf"
+_WITHOUT_ALPN = "[Service]\nEnvironment=GRPC_ENFORCE_ALPN_ENABLED=false\n"
 # The audit rules load before containerd starts, and a rule needs its file's folder.
 AUDITED_FOLDERS = {"/etc/tmpfiles.d/azure-swarm.conf": "d /run/containerd 0711\n"}
 FIREWALL = "container-firewall.service"
@@ -132,6 +136,7 @@ class Software:
         files = {
             **_make_common_files("sshd-host.conf"),
             host_config.DAEMON: json.dumps(daemon, indent=2) + "\n",
+            _OLDER_MANAGERS: _WITHOUT_ALPN,
             "/etc/audit/rules.d/50-azure-swarm.rules": audit_rules,
             _FIREWALL_SCRIPT: read_file("hardening/container-firewall.sh"),
             # Every host needs this file: the exporter may start before the host knows
@@ -233,6 +238,7 @@ PLAIN = Software()
 ONLY_AT_BOOT = (
     _INSTALL_DOCKER,
     _INSTALL_PINNED,
+    _OLDER_MANAGERS,
     _RESOLVED,
     f"{_METRICS_FOLDER}/azure-swarm.prom",
 )

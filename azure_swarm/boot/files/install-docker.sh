@@ -18,4 +18,14 @@ usermod -aG docker "$1"
 # Debian's packages enable their services. Enabling one again would reload systemd three times, which takes 2 s.
 systemctl is-enabled -q docker.service || systemctl enable docker.service
 systemctl start docker.service
+# An engine that came with the image has started without our drop-in, which Docker 28 and later need.
+case $(dockerd --version) in
+    "Docker version "2[89].* | "Docker version "[3-9][0-9].*)
+        pid=$(systemctl show --property MainPID --value docker.service)
+        if ! grep -q GRPC_ENFORCE_ALPN_ENABLED "/proc/$pid/environ"; then
+            systemctl daemon-reload
+            systemctl restart docker.service
+        fi
+        ;;
+esac
 systemctl enable --now swarm-ready.socket container-firewall.service

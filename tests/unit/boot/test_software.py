@@ -1,9 +1,11 @@
 """The software of hosts."""
 
+import os
 import pathlib
 import re
 import shutil
 import subprocess
+import urllib.parse
 
 import pytest
 import yaml
@@ -132,13 +134,19 @@ def bare_host(tmp_path, monkeypatch):
     return log
 
 
-def install_docker():
+def install_docker(**variables):
     """Run the installer with the fake commands."""
     script = read_host(boot.Software())[1][
         "/usr/local/lib/azure-swarm/install-docker.sh"
     ]
     faked = script.replace("/usr/local/lib/azure-swarm/apt.sh", "apt.sh")
-    subprocess.run(["sh", "-s", "azureuser"], input=faked, text=True, check=True)
+    subprocess.run(
+        ["sh", "-s", "azureuser"],
+        input=faked,
+        text=True,
+        check=True,
+        env=os.environ | variables,
+    )
 
 
 def test_dockers_client_is_installed_if_it_is_missing(bare_host):
@@ -156,6 +164,47 @@ def test_dockers_client_is_not_installed_twice(bare_host):
     install_docker()
 
     assert "docker-cli" not in bare_host.read_text()
+
+
+@pytest.mark.parametrize(
+    ("version", "has_variable", "restarts"),
+    [
+        ("26.1.5+dfsg1", False, False),
+        ("28.0.0", False, True),
+        ("30.1.0", False, True),
+        ("29.8.1", True, False),
+    ],
+)
+def test_an_engine_is_restarted_only_if_it_could_not_join_older_managers(
+    bare_host, version, has_variable, restarts
+):
+    folder = bare_host.parent
+    (folder / "grep").symlink_to("/bin/grep")
+    (folder / "systemctl").write_text(
+        f'#!/bin/sh\necho "$*" >> {bare_host}\n'
+        'case $1 in is-active) exit 1 ;; show) echo "$ENGINE_PID" ;; esac\n'
+    )
+    (folder / "dockerd").write_text(
+        f"#!/bin/sh\necho 'Docker version {version}, build 0'\n"
+    )
+    (folder / "dockerd").chmod(0o755)
+    variables = {"GRPC_ENFORCE_ALPN_ENABLED": "false"} if has_variable else {}
+
+    with subprocess.Popen(["/bin/cat"], stdin=subprocess.PIPE, env=variables) as engine:
+        install_docker(ENGINE_PID=str(engine.pid))
+
+    assert (
+        "daemon-reload\nrestart docker.service" in bare_host.read_text()
+    ) == restarts
+
+
+@pytest.mark.parametrize("form", boot.Format)
+def test_only_a_new_host_gets_the_variable_for_joining_older_managers(form):
+    user_data = boot.make_container_host(host_keys.KEYS, "azureuser", form=form)
+    script = upkeep.make_script(boot.Software(), flatcar=form is boot.Format.IGNITION)
+
+    assert "GRPC_ENFORCE_ALPN_ENABLED=false" in urllib.parse.unquote(user_data)
+    assert "GRPC_ENFORCE_ALPN_ENABLED" not in script
 
 
 def test_only_one_script_calls_apt():

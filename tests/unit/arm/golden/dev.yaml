@@ -1,8 +1,8 @@
 generations:
-  manager-0: 1c43a4
+  manager-0: 128d29
   net-jump: 0b8313
-  worker-0: 1c43a4
-  worker-1: 1c43a4
+  worker-0: 128d29
+  worker-1: 128d29
 resources:
 - type: azure-native:compute:Disk
   name: volumes

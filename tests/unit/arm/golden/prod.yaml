@@ -1,11 +1,11 @@
 generations:
-  manager-0: 7a00b2
-  manager-1: adf338
-  manager-2: 2680c1
+  manager-0: 818d34
+  manager-1: 62b2d3
+  manager-2: 2682cb
   net-jump: a137b7
-  worker-0: 0d6ad2
-  worker-1: 2c04b6
-  worker-2: 16ec0c
+  worker-0: eab9b2
+  worker-1: e3751f
+  worker-2: f9c3db
 resources:
 - type: azure-native:authorization:ManagementLockByScope
   name: registry-lock

@@ -1,8 +1,8 @@
 generations:
-  manager-0: 0643d2
+  manager-0: 1b7fc6
   net-jump: 0740ec
-  worker-0: 0643d2
-  worker-1: 0643d2
+  worker-0: 1b7fc6
+  worker-1: 1b7fc6
 resources:
 - type: azure-native:compute:Disk
   name: volumes
