@@ -171,8 +171,8 @@ class Record:
     """The versions that have succeeded since then, in updates that made no release."""
     failed: list[str] = dataclasses.field(default_factory=list)
     """The services that the last update failed to deploy."""
-    failed_with_same_image: list[str] = dataclasses.field(default_factory=list)
-    """The services in `failed` that cannot have run a new image; 0.3.0 lists none."""
+    tried_newer: list[str] = dataclasses.field(default_factory=list)
+    """The services that may have run newer code than their last successful version."""
     rolled_back: dict[str, int] = dataclasses.field(default_factory=dict)
     """For each application that was rolled back since its last change, the target."""
     holds: dict[str, Hold] = dataclasses.field(default_factory=dict)
@@ -272,15 +272,6 @@ class Record:
         """List the one-off jobs that are held, and so may have zero replicas."""
         return [name for name, hold in self.holds.items() if hold.is_suspended]
 
-    def has_failed_new_image(self, name: str) -> bool:
-        """True if a failed service may have run another image than its last successful one."""
-        return name in self.failed and name not in self.failed_with_same_image
-
-    def add_failed_image(self, name: str) -> None:
-        """Record that a service has failed with a new image."""
-        self.failed = sorted({*self.failed, name})
-        self.failed_with_same_image = sorted({*self.failed_with_same_image} - {name})
-
     def list_working(self, name: str) -> list[versions.Version]:
         """List the last successful version of a service, and then its released version."""
         return [
@@ -376,7 +367,6 @@ class Record:
             self.rolled_back.pop(application, None)
 
         self.failed = [name for name in self.failed if name not in failed]
-        self.failed_with_same_image = sorted({*self.failed_with_same_image} - {*failed})
         for name in select(self.unreleased, application):
             del self.unreleased[name]
 

@@ -92,6 +92,8 @@ def decode(outputs: Mapping[str, Any]) -> record.Record:
             name: known[key] for name, key in holder["services"].items()
         }
     data["unreleased"] = {name: known[key] for name, key in data["unreleased"].items()}
+    # 0.3.0 does not record which of the failed services had newer code.
+    data.setdefault("tried_newer", list(data.get("failed", ())))
     for release in data["releases"]:
         release["origin"] = make(origins.Origin, release["origin"])
         release["applications"] = _make_origins(release)

@@ -629,10 +629,12 @@ class ComposeStack(pulumi.ComponentResource):
                 resource=self.services[service],
                 image=wanted.image,
                 source=wanted.actual_source,
-                chosen_image=self.images[service],
                 secret_parts=decision.secret_parts,
                 is_kept=bool(self._images.find_kept(service)),
                 is_job=view.is_job,
+                is_new=self._images.is_new(service, wanted, self.images[service]).apply(
+                    lambda has_new_image: has_new_image or decision.has_new_values
+                ),
                 is_suspended=is_suspended,
                 hold=hold,
                 is_held=is_held,

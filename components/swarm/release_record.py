@@ -37,12 +37,12 @@ class DeclaredService:
     """The image that the checkout asks for. The service may keep another one."""
     source: pulumi.Input[str]
     """The source of that image."""
-    chosen_image: pulumi.Output[str]
-    """The image that this update deploys."""
     secret_parts: Collection[str]
     is_kept: bool
     """Whether the service keeps its running image, whatever the checkout asks for."""
     is_job: bool
+    is_new: pulumi.Output[bool]
+    """Whether it gets another image or other values; unknown if its build has failed."""
     is_suspended: pulumi.Output[bool]
     hold: record.Hold | None
     is_held: pulumi.Output[bool]
@@ -233,6 +233,7 @@ class ReleaseRecord(pulumi.ComponentResource):
                 if is_created and name in stored.services:
                     stored.renew_ids(name, deployed[name])
 
+        await self._note_newer_code(deployed)
         if not is_partial:
             self._note_commit(deployed)
         if not declared:
@@ -241,7 +242,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         elif deployed.keys() == declared.keys():
             await self._add_release(deployed, checkouts)
         else:
-            await self._note_failure(deployed)
+            self._note_failure(deployed)
         if not is_partial:
             stored.baseline = await self._choose_baseline()
         stored.deployed_with = azure_swarm.__version__
@@ -250,6 +251,20 @@ class ReleaseRecord(pulumi.ComponentResource):
         if is_partial:
             # `stop_after_failure` must not end the program before the outputs are sent.
             await asyncio.wait(asyncio.all_tasks() - earlier_tasks)
+
+    async def _note_newer_code(self, deployed: record.Services) -> None:
+        """Record the jobs whose last successful version must not run again in a new swarm."""
+        stored = self._update.record
+        names = set(stored.tried_newer)
+        for name, service in self._update.services.items():
+            if name not in deployed:
+                if await service.is_new.future():
+                    names.add(name)
+            elif await service.is_suspended.future():
+                names.add(name)
+            else:
+                names.discard(name)
+        stored.tried_newer = sorted(names)
 
     def _note_commit(self, deployed: record.Services) -> None:
         """Record the commits that a repair needs. Ignore a failure that changed only jobs."""
@@ -301,26 +316,10 @@ class ReleaseRecord(pulumi.ComponentResource):
             name for name in services if only not in ("", record.get_application(name))
         ]
 
-    async def _gets_new_image(self, name: str) -> bool:
-        """True if this update may have started a service with an image that has not succeeded."""
-        service = self._update.services[name]
-        image = await service.chosen_image.future()
-        working = self._update.record.list_working(name)
-        if not image:
-            # The build has failed, so Pulumi has skipped the service.
-            return False
-        if service.is_kept and working:
-            return not versions.is_same_image(image, working[0].image)
-        # A tag without a digest may have moved.
-        return not working or image != working[0].image
-
-    async def _note_failure(self, deployed: record.Services) -> None:
+    def _note_failure(self, deployed: record.Services) -> None:
         stored = self._update.record
         failed = self._update.services.keys() - deployed.keys()
-        with_new_image = {name for name in failed if await self._gets_new_image(name)}
-        with_new_image.update(filter(stored.has_failed_new_image, stored.failed))
         stored.failed = sorted([*failed, *self._list_skipped(stored.failed)])
-        stored.failed_with_same_image = sorted({*stored.failed} - with_new_image)
         stored.released_alone = ""
         if promotion := self._update.ended_promotion:
             stored.promotion = dataclasses.replace(promotion, is_complete=False)

@@ -201,7 +201,7 @@ class ServiceImages:
         stored = self._update.record
         name = self._model.services[service]["Name"]
         if not self._get_deployed(service).image:
-            return stored.has_failed_new_image(name)
+            return name in stored.tried_newer
         is_new = bool(stored.releases and not stored.list_working(name))
 
         def compare(images: Mapping[str, str]) -> bool:
@@ -209,6 +209,17 @@ class ServiceImages:
             return bool(images["failed"]) and (is_new or is_reverted)
 
         return self._observe_kept(service).apply(compare)
+
+    def is_new(
+        self, service: str, wanted: Wanted, chosen: pulumi.Output[str]
+    ) -> pulumi.Output[bool]:
+        """True if the chosen image may differ from the service's last successful image."""
+        name = self._model.services[service]["Name"]
+        working = self._update.record.list_working(name)
+        last = working[0].image if working else ""
+        if wanted.follows_tag and not self.find_kept(service):
+            return chosen.apply(lambda image: image != last)
+        return chosen.apply(lambda image: not versions.is_same_image(image, last))
 
     def _get_deployed(self, service: str) -> Service:
         state = last_update.find(sdk.Service.token, self._make_name(service))

@@ -6,7 +6,7 @@ services that are declared outside a `ComposeStack` or in another language.
 
 import contextlib
 import dataclasses
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 
 from azure_swarm.engine_api import comparison
 from azure_swarm.operate import terminal
@@ -59,23 +59,33 @@ def import_missing(stack: Stack) -> None:
                 store(view, read(view, surveys.take(view)))
 
 
-def save_unrecorded(stack: Stack) -> None:
-    """Record the images of a killed or failed update, before the state may lose its services."""
+def save_unrecorded(stack: Stack, interrupted: Collection[str]) -> None:
+    """Record the images of a killed or failed update, before the state may lose its services.
+
+    `interrupted` lists the services that a killed update was changing.
+    """
     for view in stack.list_clusters():
         stored = release_state.read_record(view.export)
         entries = release_state.index_services(view.export)
+        tried_newer = {*stored.tried_newer, *filter(stored.list_working, interrupted)}
         for name, version in release_state.read_versions(
             view.export, stored, {}
         ).items():
             working = stored.list_working(name)
-            if not working or name in stored.holds or stored.has_failed_new_image(name):
+            if not working:
                 continue
-            if versions.is_same_image(working[0].image, version.image):
+            has_failed = name in stored.failed or entries[name].get("initErrors")
+            is_same_image = versions.is_same_image(working[0].image, version.image)
+            is_new = not is_same_image or working[0].list_restorable(version)
+            if has_failed and is_new:
+                tried_newer.add(name)
+            if is_same_image or name in (*stored.holds, *stored.failed):
                 continue
-            if entries[name].get("initErrors"):
-                stored.add_failed_image(name)
+            if has_failed:
+                stored.failed.append(name)
             else:
                 stored.unreleased[name] = version
+        stored.tried_newer = sorted(tried_newer)
         store(view, stored)
 
 
