@@ -627,14 +627,13 @@ class ComposeStack(pulumi.ComponentResource):
         if record.get_application(spec["Name"]) not in record.BUILT_IN:
             update.services[spec["Name"]] = release_record.DeclaredService(
                 resource=self.services[service],
+                spec=hidden["spec"],
+                follows_tag=wanted.follows_tag,
                 image=wanted.image,
                 source=wanted.actual_source,
                 secret_parts=decision.secret_parts,
                 is_kept=bool(self._images.find_kept(service)),
                 is_job=view.is_job,
-                is_new=self._images.is_new(service, wanted, self.images[service]).apply(
-                    lambda has_new_image: has_new_image or decision.has_new_values
-                ),
                 is_suspended=is_suspended,
                 hold=hold,
                 is_held=is_held,

@@ -32,8 +32,6 @@ class Decision:
     is_held: pulumi.Input[bool]
     """An output if a moved tag may end the hold."""
     is_suspended: pulumi.Input[bool]
-    has_new_values: bool
-    """Whether its command, variables or configs differ from its last successful version."""
 
 
 def decide(
@@ -98,15 +96,8 @@ def decide(
         is_suspended = suspended.get(key, False)
         if hold and hold.is_suspended:
             is_suspended = is_held[key]
-        working = update.record.list_working(one.name)
         decisions[key] = Decision(
-            wanted[key],
-            secret_parts[key],
-            hold,
-            parts,
-            is_held[key],
-            is_suspended,
-            has_new_values=bool(working and working[0].list_restorable(one.version)),
+            wanted[key], secret_parts[key], hold, parts, is_held[key], is_suspended
         )
     return decisions
 

@@ -4,7 +4,7 @@ import asyncio
 import dataclasses
 import pathlib
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 import pulumi
@@ -33,6 +33,8 @@ class DeclaredService:
     """A service resource, with the image, secret and rollback details for its release record."""
 
     resource: sdk.Service
+    spec: pulumi.Input[Mapping[str, Any]]
+    follows_tag: bool
     image: pulumi.Input[str]
     """The image that the checkout asks for. The service may keep another one."""
     source: pulumi.Input[str]
@@ -41,8 +43,6 @@ class DeclaredService:
     is_kept: bool
     """Whether the service keeps its running image, whatever the checkout asks for."""
     is_job: bool
-    is_new: pulumi.Output[bool]
-    """Whether it gets another image or other values; unknown if its build has failed."""
     is_suspended: pulumi.Output[bool]
     hold: record.Hold | None
     is_held: pulumi.Output[bool]
@@ -233,7 +233,7 @@ class ReleaseRecord(pulumi.ComponentResource):
                 if is_created and name in stored.services:
                     stored.renew_ids(name, deployed[name])
 
-        await self._note_newer_code(deployed)
+        await self._note_newer_code(deployed, configs)
         if not is_partial:
             self._note_commit(deployed)
         if not declared:
@@ -252,19 +252,42 @@ class ReleaseRecord(pulumi.ComponentResource):
             # `stop_after_failure` must not end the program before the outputs are sent.
             await asyncio.wait(asyncio.all_tasks() - earlier_tasks)
 
-    async def _note_newer_code(self, deployed: record.Services) -> None:
-        """Record the jobs whose last successful version must not run again in a new swarm."""
+    async def _note_newer_code(
+        self, deployed: record.Services, configs: versions.Configs
+    ) -> None:
+        """Record the services that may have run a newer version, until they succeed."""
         stored = self._update.record
         names = set(stored.tried_newer)
         for name, service in self._update.services.items():
             if name not in deployed:
-                if await service.is_new.future():
+                if await self._may_have_run_newer(name, configs):
                     names.add(name)
             elif await service.is_suspended.future():
                 names.add(name)
             else:
                 names.discard(name)
         stored.tried_newer = sorted(names)
+
+    async def _may_have_run_newer(self, name: str, configs: versions.Configs) -> bool:
+        """True if a failed or skipped service had inputs other than its last successful version."""
+        service = self._update.services[name]
+        spec: pulumi.Output[Any] = pulumi.Output.from_input(service.spec)
+        if not await spec.is_known():
+            # Its build, network or config has failed, so Pulumi has skipped it.
+            return False
+        working = self._update.record.list_working(name)
+        if not working:
+            return True
+        last = working[0]
+        sent = versions.make_version(
+            await spec.future() or {}, configs, service.secret_parts
+        )
+        if service.follows_tag and not service.is_kept and not sent.digest:
+            return True
+        resource = service.resource.pulumi_resource_name
+        if not last_update.find(sdk.Service.token, resource):
+            last = last.renew_ids(last, sent)
+        return not last.is_same(sent)
 
     def _note_commit(self, deployed: record.Services) -> None:
         """Record the commits that a repair needs. Ignore a failure that changed only jobs."""

@@ -210,17 +210,6 @@ class ServiceImages:
 
         return self._observe_kept(service).apply(compare)
 
-    def is_new(
-        self, service: str, wanted: Wanted, chosen: pulumi.Output[str]
-    ) -> pulumi.Output[bool]:
-        """True if the chosen image may differ from the service's last successful image."""
-        name = self._model.services[service]["Name"]
-        working = self._update.record.list_working(name)
-        last = working[0].image if working else ""
-        if wanted.follows_tag and not self.find_kept(service):
-            return chosen.apply(lambda image: image != last)
-        return chosen.apply(lambda image: not versions.is_same_image(image, last))
-
     def _get_deployed(self, service: str) -> Service:
         state = last_update.find(sdk.Service.token, self._make_name(service))
         return Service(state.get("spec"))

@@ -139,3 +139,51 @@ def test_an_older_mounted_migration_does_not_run(fast_lab, hosts, is_plain):
     _lose_swarm(hosts(), ada).follow(through=4)
 
     assert runs == []
+
+
+def test_a_failed_repair_keeps_the_record_of_a_killed_migration(fast_lab, hosts):
+    team = _release(fast_lab)
+    team.commit("v2")
+    _take_step(team, "killed up")
+    failures = hosts()
+    failures.hang("manager-0")
+    assert team.ada.run(test_jobs.KEEP_IMAGES).code
+    team.migrations.clear()
+
+    _lose_swarm(failures, team.ada).follow(through=4)
+
+    assert team.migrations == []
+
+
+def test_a_migration_with_an_older_secret_value_does_not_run(fast_lab, hosts):
+    job = {**_PULLED, "env_file": ["flyway.conf"], "restart": "no"}
+    ada = fast_lab.start({"migrate": job}, {"flyway.conf": "TARGET=41\n"})
+    ada.must("env import flyway.conf")
+    runs = one_source.watch_migrations(fast_lab)
+    ada.must(UP)
+    ada.write("flyway.conf", "TARGET=42\n")
+    ada.must("env import flyway.conf")
+    ada.commit()
+    fast_lab.fails = lambda container: "TARGET=42" in container.get("Env", ())
+    assert ada.run(UP).code
+    runs.clear()
+
+    _lose_swarm(hosts(), ada).follow(through=4)
+
+    assert runs == []
+
+
+@pytest.mark.parametrize("is_plain", [False, True])
+def test_an_older_image_of_a_moved_tag_does_not_run(fast_lab, hosts, is_plain):
+    team = one_source.Team(fast_lab, migrate=dict(_PULLED))
+    team.ada.set("dev", defaultsVersion=1)
+    team.release("v1")
+    fast_lab.tags["flyway:10"] = "second"
+    team.fail_migration("flyway:10=second")
+    ada = team.ada
+    assert (ada.pulumi(test_jobs.PLAIN_UP) if is_plain else ada.run(UP)).code
+    team.migrations.clear()
+
+    _lose_swarm(hosts(), ada).follow(through=4)
+
+    assert team.migrations == []

@@ -8,7 +8,7 @@ from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import refreshes, repairs, runs
 from azure_swarm.operate.hosts import outage
 from azure_swarm.operate.releases import records
-from azure_swarm.operate.stack import release_state, state
+from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 
@@ -38,11 +38,10 @@ def run(stack: Stack, force: bool = False) -> int:
             os.environ[kit.FORCE] = "1"
             return _refresh(stack, [f"--target={urn}" for urn in lost])
 
-    interrupted = release_state.list_pending(stack.public.whole_export)
     if code := repairs.resolve_interruption(stack):
         return code
     if force:
-        records.save_unrecorded(stack, interrupted)
+        records.save_unrecorded(stack)
 
     with refreshes.forward_registries(stack):
         code = _refresh(stack, [repairs.EXCLUDE_BUILDS])

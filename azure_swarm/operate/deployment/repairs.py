@@ -10,7 +10,8 @@ from typing import Any
 from azure_swarm import operate
 from azure_swarm.operate import terminal
 from azure_swarm.operate.azure import dns_zone
-from azure_swarm.operate.stack import pulumi_cli, state, takeover
+from azure_swarm.operate.releases import records
+from azure_swarm.operate.stack import pulumi_cli, release_state, state, takeover
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport import resource_manager
 
@@ -28,9 +29,12 @@ def resolve_interruption(stack: Stack) -> int:
         return 0
     # Secrets stay in this process and its pipes. Pulumi encrypts them in the state that
     # it writes.
+    services = release_state.list_pending(stack.public.whole_export)
     marked = mark_interruption(stack)
     # A running update has pending operations too, but its lock makes this write fail.
     stack.replace_state(stack.whole_export, marked)
+    if services:
+        records.save_interrupted(stack, services)
     terminal.log(
         "The last run was interrupted: checking the resources that it was working on."
     )

@@ -59,27 +59,37 @@ def import_missing(stack: Stack) -> None:
                 store(view, read(view, surveys.take(view)))
 
 
-def save_unrecorded(stack: Stack, interrupted: Collection[str]) -> None:
-    """Record the images of a killed or failed update, before the state may lose its services.
+def save_interrupted(stack: Stack, services: Collection[str]) -> None:
+    """Record that a killed update may have run a newer version of these services."""
+    for view in stack.list_clusters():
+        stored = release_state.read_record(view.export)
+        own = filter(stored.list_working, services)
+        stored.tried_newer = sorted({*stored.tried_newer, *own})
+        store(view, stored)
 
-    `interrupted` lists the services that a killed update was changing.
-    """
+
+def save_unrecorded(stack: Stack) -> None:
+    """Record the images of a killed or failed update, before the state may lose its services."""
     for view in stack.list_clusters():
         stored = release_state.read_record(view.export)
         entries = release_state.index_services(view.export)
-        tried_newer = {*stored.tried_newer, *filter(stored.list_working, interrupted)}
+        tried_newer = set(stored.tried_newer)
         for name, version in release_state.read_versions(
             view.export, stored, {}
         ).items():
             working = stored.list_working(name)
             if not working:
                 continue
-            has_failed = name in stored.failed or entries[name].get("initErrors")
-            is_same_image = versions.is_same_image(working[0].image, version.image)
-            is_new = not is_same_image or working[0].list_restorable(version)
-            if has_failed and is_new:
+            has_failed = bool(entries[name].get("initErrors"))
+            is_new = not working[0].is_same(version)
+            # A tag without a digest may have moved.
+            if has_failed and (is_new or not version.digest):
                 tried_newer.add(name)
-            if is_same_image or name in (*stored.holds, *stored.failed):
+            if name in stored.failed and is_new:
+                tried_newer.add(name)
+            if name in (*stored.holds, *stored.failed):
+                continue
+            if versions.is_same_image(working[0].image, version.image):
                 continue
             if has_failed:
                 stored.failed.append(name)
