@@ -117,8 +117,12 @@ _apt_install() (
     hold 8
     export DEBIAN_FRONTEND=noninteractive
     apt-get -q update 8>&- 9>&-
+    # An interrupted dpkg blocks apt until someone repairs it. So if the set-up ends and removes its TMPDIR, the installation
+    # still finishes, and this shell keeps the locks until then.
+    trap 'exit 1' HUP INT TERM
+    unset TMPDIR
     # Automatic upgrades may hold dpkg's lock, especially after a boot.
-    apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends "$@" 8>&- 9>&-
+    setsid --wait apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends "$@" 8>&- 9>&-
 ) 8>"$cache/locks/apt"
 
 # provide_unpacked NAME WHAT PACKAGE...: unpack Debian packages and those that they need in the cache, once, and print the

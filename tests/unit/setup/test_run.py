@@ -3,6 +3,7 @@
 Small scripts act as parts.
 """
 
+import fcntl
 import os
 import pathlib
 import shutil
@@ -24,6 +25,12 @@ work() {{
     {body}
 }}
 step "Doing {name}" work
+"""
+# The scripts of packages need temporary files.
+APT_GET = """#!/bin/sh
+case "$*" in
+    *install*) echo >begun && read -r _ <over && rm "$(mktemp)" && touch installed ;;
+esac
 """
 
 
@@ -165,6 +172,24 @@ def test_a_failing_part_shows_its_output_and_ends_the_others(checkout):
     ]
     assert not is_running(checkout)
     assert list(checkout.temporary.iterdir()) == []
+
+
+def test_a_failing_part_does_not_interrupt_the_installation_of_a_package(checkout):
+    """An interrupted dpkg blocks apt until someone runs `dpkg --configure -a`."""
+    checkout.write("id", "#!/bin/sh\necho 0\n")
+    checkout.write("apt-get", APT_GET)
+    checkout.add("venv", "read -r _ <begun; false")
+    checkout.add("toolchain", "apt_install 'Docker is missing' docker.io")
+    over = os.open(checkout.folder / "over", os.O_RDWR)
+
+    with checkout.start() as run:
+        assert run.wait(timeout=SECONDS) == 1
+        os.write(over, b"\n")
+        with (checkout.folder / "cache/locks/apt").open() as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+    os.close(over)
+
+    assert (checkout.folder / "installed").exists()
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
