@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+import re
 import secrets
 import shutil
 import subprocess
@@ -126,7 +127,9 @@ def install(folder, tools, publish=build_wheel):
     create_virtualenv(folder / "venv")
     # pipx would take the newest versions. These are the ones that the tests are for.
     pins = folder / "pins.txt"
-    lines = (checkout.ROOT / "requirements.txt").read_text().splitlines()
+    # A constraint cannot have extras.
+    locked = (checkout.ROOT / "requirements.txt").read_text()
+    lines = re.sub(r"\[.*?\]==", "==", locked).splitlines()
     pins.write_text("\n".join(line.split()[0] for line in lines if line[:1].isalpha()))
     own = (
         folder / "venv/bin/python",

@@ -2,9 +2,12 @@
 has checked them.
 """
 
+import importlib.metadata
 import re
 
 import pytest
+from packaging.requirements import Requirement
+from packaging.utils import canonicalize_name
 
 from tests.unit.setup import test_scripts
 
@@ -32,6 +35,24 @@ def test_every_package_is_pinned_by_hash(file):
 
     assert read_pinned(file).keys() <= pinned.keys(), "run `make lock`"
     assert [name for name, line in pinned.items() if "--hash=sha256:" not in line] == []
+
+
+def test_the_pins_include_the_extras_that_other_packages_require():
+    """Debian 12's pip would otherwise choose the newest version, which has no hash."""
+    pins = [Requirement(name) for name in read_pinned(ROOT / "requirements.txt")]
+    pinned = {(pin.name, frozenset(pin.extras)) for pin in pins}
+
+    required = {
+        (canonicalize_name(requirement.name), frozenset(requirement.extras))
+        for pin in pins
+        for package in importlib.metadata.distributions(name=pin.name)
+        for requirement in map(Requirement, package.requires or ())
+        if requirement.extras
+        and (not requirement.marker or requirement.marker.evaluate())
+    }
+
+    assert required
+    assert required <= pinned
 
 
 def test_no_lock_names_a_registry():
