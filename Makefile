@@ -178,7 +178,7 @@ bench: setup ## Measure the goals for speed, and write docs/speed.md (about 45 m
 
 mutants: ## Mutate the planner and count the mutants that its tests kill
 	@tools/setup/run venv
-	@$(python) -m pip install -q --disable-pip-version-check --require-hashes \
+	@$(python) -m pip install -q --disable-pip-version-check --no-deps --require-hashes \
 		-r tests/mutants-requirements.txt
 	@$(python) -m tests.mutants
 

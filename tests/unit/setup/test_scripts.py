@@ -1,9 +1,11 @@
 """What the set-up scripts accept from the machine, and how they refuse the rest."""
 
+import hashlib
 import pathlib
 import shutil
 import subprocess
 import sys
+import zipfile
 
 import pytest
 import yaml
@@ -99,6 +101,42 @@ def test_an_upgrade_of_python_renews_its_packages(machine):
         "python3.13"
     ]
     assert machine.run("venv").stderr == ""
+
+
+def write_wheel(folder, name, version, metadata):
+    """Write an empty package, and return its line for a lock file."""
+    wheel = folder / f"{name}-{version}-py3-none-any.whl"
+    files = {
+        "METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n{metadata}\n",
+        "WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
+        "RECORD": "",
+    }
+    with zipfile.ZipFile(wheel, "w") as archive:
+        for file, text in files.items():
+            archive.writestr(f"{name}-{version}.dist-info/{file}", text)
+    return f"{name}=={version} --hash=sha256:{hashlib.sha256(wheel.read_bytes()).hexdigest()}\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("command", "lock"),
+    [
+        ("venv", "requirements.txt"),
+        ("judge audit", "tools/setup/audit-requirements.txt"),
+    ],
+)
+def test_a_newly_published_version_is_ignored(machine, tmp_path, command, lock):
+    """Debian 12's pip does not apply the pin of a package to the same package with extras."""
+    pins = write_wheel(tmp_path, "login", "1", "Requires-Dist: jwt[crypto]")
+    pins += write_wheel(tmp_path, "jwt", "1", "Provides-Extra: crypto")
+    write_wheel(tmp_path, "jwt", "2", "Provides-Extra: crypto")
+    (machine.checkout / lock).write_text(pins)
+
+    done = machine.run(*command.split(), PIP_NO_INDEX="1", PIP_FIND_LINKS=str(tmp_path))
+
+    assert done.returncode == 0, done.stderr
+    installed = tmp_path.glob("**/site-packages/jwt-*")
+    assert [folder.name for folder in installed] == ["jwt-1.dist-info"]
 
 
 def test_a_missing_venv_module_comes_with_the_command_that_installs_it(machine):
