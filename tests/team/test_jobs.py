@@ -34,13 +34,13 @@ def kill_migration(team, command=""):
     """Kill a command or `pulumi up` while its migration runs and the worker is updated."""
     lab = team.lab
     start = memory_tasks._start
+    version = (team.ada.folder / "version").read_text()
 
     def keep_running(task, fault):
         return start(task, fault) | {"State": "running"}
 
     def is_due():
-        versions = lab.running()
-        return lab.tasks("notes_migrate") and versions["worker"] == versions["migrate"]
+        return lab.tasks("notes_migrate") and lab.running()["worker"] == version
 
     with (
         mock.patch.object(memory_tasks, "_start", keep_running),

@@ -4,6 +4,8 @@ import pytest
 
 from tests.team import one_source, outages, runbooks, test_jobs
 from tests.team.data_story import UP, service
+from tests.team.lab import WEB
+from tests.team.model import kills
 
 _PULLED = {"image": "flyway:10", "command": ["migrate"]}
 
@@ -185,5 +187,65 @@ def test_an_older_image_of_a_moved_tag_does_not_run(fast_lab, hosts, is_plain):
     team.migrations.clear()
 
     _lose_swarm(hosts(), ada).follow(through=4)
+
+    assert team.migrations == []
+
+
+@pytest.mark.parametrize(
+    ("condition", "is_killed"),
+    [
+        ("service_completed_successfully", False),
+        ("service_completed_successfully", True),
+        ("service_started", True),
+    ],
+)
+def test_values_that_succeeded_in_an_unfinished_update_are_kept(
+    fast_lab, hosts, condition, is_killed
+):
+    services = {
+        "migrate": {**_PULLED, "volumes": ["./schema.sql:/schema.sql:ro"]},
+        "web": WEB | {"depends_on": {"migrate": {"condition": condition}}},
+    }
+    ada = fast_lab.start(services, {"schema.sql": "v1"})
+    ada.must(UP)
+    ada.write("schema.sql", "v2")
+    ada.code("v2" if is_killed else "broken")
+    ada.commit()
+    if is_killed:
+        with kills.Kill(lambda: fast_lab.running()["web"] == "v2"):
+            ada.pulumi(test_jobs.PLAIN_UP)
+        ada.pulumi(test_jobs.CANCEL)
+    else:
+        assert ada.run(UP).code
+    newer = _list_configs(fast_lab)[-1]
+
+    _lose_swarm(hosts(), ada).follow(through=4)
+
+    assert _list_configs(fast_lab) == [newer]
+
+
+def _list_configs(lab):
+    return [
+        task["Spec"]["ContainerSpec"]["Configs"][0]["ConfigName"]
+        for task in lab.machines["dev"].swarm.objects.tasks.values()
+        if task["Name"].startswith("notes_migrate.")
+    ]
+
+
+def test_a_rollback_keeps_the_record_of_a_killed_migration(fast_lab, hosts):
+    team = one_source.Team(fast_lab, migrate=dict(_PULLED))
+    team.ada.write("schema.sql", "v1")
+    team.edit("migrate", volumes=["./schema.sql:/schema.sql:ro"])
+    team.release("v1")
+    team.ada.write("schema.sql", "v2")
+    team.commit("v2")
+    test_jobs.kill_migration(team, UP)
+    team.ada.pulumi(test_jobs.CANCEL)
+    test_jobs.end_tasks(fast_lab, "notes_migrate")
+    team.ada.must("rollback --yes")
+    team.ada.must("rollback --lift --yes")
+    team.migrations.clear()
+
+    _lose_swarm(hosts(), team.ada).follow(through=4)
 
     assert team.migrations == []

@@ -17,6 +17,7 @@ from azure_swarm.operate.releases import (
     rollbacks,
     swarm_list,
 )
+from azure_swarm.operate.stack import release_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import holds, record, versions
 
@@ -75,6 +76,8 @@ def run(
     if code := repairs.resolve_interruption(stack):
         return code
 
+    # The repair may have added services since the planner read the record.
+    planner.record.tried_newer = release_state.read_record(stack.export).tried_newer
     planner.apply_to_record(plan)
     rollback.write_state(planner.record)
     swarm_list.write(stack, planner.record, planner.survey.list_one_off())

@@ -69,7 +69,7 @@ def save_interrupted(stack: Stack, services: Collection[str]) -> None:
 
 
 def save_unrecorded(stack: Stack) -> None:
-    """Record the images of a killed or failed update, before the state may lose its services."""
+    """Record the versions of a killed or failed update, before the state may lose its services."""
     for view in stack.list_clusters():
         stored = release_state.read_record(view.export)
         entries = release_state.index_services(view.export)
@@ -87,9 +87,7 @@ def save_unrecorded(stack: Stack) -> None:
                 tried_newer.add(name)
             if name in stored.failed and is_new:
                 tried_newer.add(name)
-            if name in (*stored.holds, *stored.failed):
-                continue
-            if versions.is_same_image(working[0].image, version.image):
+            if not is_new or name in (*stored.holds, *stored.failed):
                 continue
             if has_failed:
                 stored.failed.append(name)
