@@ -63,18 +63,15 @@ def keep_ports(
 
 
 def keep_values(stored: record.Record, service: holds.Candidate) -> versions.Parts:
-    """Return the last working values of a lost service that an unfinished update has changed.
+    """Return the last working values of a failed service that was lost, and so has no fallback.
 
     A service that still exists gets the compose file's values, which may be its fix.
     """
-    working = stored.list_working(service.name)
-    changed = working[0].list_restorable(service.version)
-    exists = bool(present.list_specs(service.name))
-    is_ahead = not exists and not working[0].is_same(working[-1])
-    if not changed or not (is_ahead or service.name in stored.failed):
+    changed = stored.list_working(service.name)[0].list_restorable(service.version)
+    if not changed or service.name not in stored.failed:
         return {}
     parts = ", ".join(sorted(changed))
-    if exists:
+    if present.list_specs(service.name):
         pulumi.warn(
             f"Service '{service.name}' keeps its image, but gets values that may belong to "
             f"the failed update: {parts}."

@@ -31,8 +31,8 @@ def suspend(
             # Its rollback may be lifted, but it still has the older image.
             suspended[key] = True
         elif not is_held and images.find_kept(key) and _can_suspend(job.spec):
-            # An older migration may fail on the schema that a failed one has left.
-            suspended[key] = images.has_failed_image(key)
+            # An older migration may fail on the schema that a newer one has left.
+            suspended[key] = _is_outdated(stored, job) or images.has_failed_image(key)
         if key in suspended and not is_held:
             waiting = [
                 new_pulled[one]
@@ -64,6 +64,16 @@ def _can_suspend(spec: Service) -> bool:
     """True for a job that runs in an update, unless it gets zero replicas."""
     is_job = one_off_jobs.is_declared(spec) and not spec.backend_ports
     return is_job and not automation.find_schedule(spec.source)
+
+
+def _is_outdated(stored: record.Record, job: holds.Candidate) -> bool:
+    """True if the checkout would undo a change that succeeded in an unfinished update."""
+    working = stored.list_working(job.name)
+    if not working:
+        return False
+    newest, released = working[0], working[-1]
+    unreleased = set(released.list_changes(newest))
+    return not unreleased.issubset(released.list_changes(job.version))
 
 
 def _is_idle_job(stored: record.Record, service: holds.Candidate) -> bool:

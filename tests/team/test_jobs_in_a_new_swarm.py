@@ -191,45 +191,92 @@ def test_an_older_image_of_a_moved_tag_does_not_run(fast_lab, hosts, is_plain):
     assert team.migrations == []
 
 
-@pytest.mark.parametrize(
-    ("condition", "is_killed"),
-    [
-        ("service_completed_successfully", False),
-        ("service_completed_successfully", True),
-        ("service_started", True),
-    ],
-)
-def test_values_that_succeeded_in_an_unfinished_update_are_kept(
-    fast_lab, hosts, condition, is_killed
-):
+def _stop_at_web(lab, edit, is_killed):
+    """Let an update apply an edit, and then stop at the web service."""
+    after_job = {"migrate": {"condition": "service_completed_successfully"}}
     services = {
+        "api": {"image": "api:1"},
         "migrate": {**_PULLED, "volumes": ["./schema.sql:/schema.sql:ro"]},
-        "web": WEB | {"depends_on": {"migrate": {"condition": condition}}},
+        "web": WEB
+        | {"depends_on": after_job | {"api": {"condition": "service_started"}}},
     }
-    ada = fast_lab.start(services, {"schema.sql": "v1"})
+    ada = lab.start(services, {"schema.sql": "v1"})
     ada.must(UP)
-    ada.write("schema.sql", "v2")
+    edit(ada, services)
+    ada.compose(services)
     ada.code("v2" if is_killed else "broken")
     ada.commit()
     if is_killed:
-        with kills.Kill(lambda: fast_lab.running()["web"] == "v2"):
+        with kills.Kill(lambda: lab.running()["web"] == "v2") as kill:
             ada.pulumi(test_jobs.PLAIN_UP)
+        assert kill.has_happened
         ada.pulumi(test_jobs.CANCEL)
     else:
         assert ada.run(UP).code
-    newer = _list_configs(fast_lab)[-1]
+    return ada
+
+
+def _edit_schema(ada, services):
+    ada.write("schema.sql", "v2")
+
+
+@pytest.mark.parametrize("is_killed", [False, True])
+def test_an_older_script_does_not_run_after_a_newer_script_has_succeeded(
+    fast_lab, hosts, is_killed
+):
+    ada = _stop_at_web(fast_lab, _edit_schema, is_killed)
+    runs = one_source.watch_migrations(fast_lab)
+
+    _lose_swarm(hosts(), ada).follow(through=4)
+    ada.must(test_jobs.KEEP_IMAGES)
+
+    assert runs == []
+
+    ada.git("checkout", "main")
+    ada.release("v3")
+
+    assert len(runs) == 1
+
+
+@pytest.mark.parametrize(("script", "count"), [("v1", 0), ("v3", 1)])
+def test_a_repair_of_the_same_swarm_skips_only_the_older_script(
+    fast_lab, script, count
+):
+    ada = _stop_at_web(fast_lab, _edit_schema, is_killed=False)
+    ada.write("schema.sql", script)
+    runs = one_source.watch_migrations(fast_lab)
+
+    ada.must(test_jobs.KEEP_IMAGES)
+
+    assert len(runs) == count
+
+
+def test_a_newer_script_runs_if_its_commit_is_checked_out(fast_lab, hosts):
+    def edit(ada, services):
+        _edit_schema(ada, services)
+        services["api"]["image"] = "api:2"
+
+    ada = _stop_at_web(fast_lab, edit, is_killed=False)
+    runs = one_source.watch_migrations(fast_lab)
 
     _lose_swarm(hosts(), ada).follow(through=4)
 
-    assert _list_configs(fast_lab) == [newer]
+    assert len(runs) == 1
 
 
-def _list_configs(lab):
-    return [
-        task["Spec"]["ContainerSpec"]["Configs"][0]["ConfigName"]
-        for task in lab.machines["dev"].swarm.objects.tasks.values()
-        if task["Name"].startswith("notes_migrate.")
-    ]
+def test_a_variable_of_a_killed_update_is_not_mixed_with_older_services(
+    fast_lab, hosts
+):
+    def edit(ada, services):
+        services["cache"] = {"image": "redis:8"}
+        services["api"]["environment"] = {"CACHE": "redis://cache"}
+
+    ada = _stop_at_web(fast_lab, edit, is_killed=True)
+    fast_lab.fails = lambda container: "CACHE=redis://cache" in container.get("Env", ())
+
+    _lose_swarm(hosts(), ada).follow(through=4)
+
+    assert fast_lab.tasks("notes_api")
 
 
 def test_a_rollback_keeps_the_record_of_a_killed_migration(fast_lab, hosts):

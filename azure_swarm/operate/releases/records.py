@@ -69,7 +69,7 @@ def save_interrupted(stack: Stack, services: Collection[str]) -> None:
 
 
 def save_unrecorded(stack: Stack) -> None:
-    """Record the versions of a killed or failed update, before the state may lose its services."""
+    """Record the images of a killed or failed update, before the state may lose its services."""
     for view in stack.list_clusters():
         stored = release_state.read_record(view.export)
         entries = release_state.index_services(view.export)
@@ -85,9 +85,10 @@ def save_unrecorded(stack: Stack) -> None:
             # A tag without a digest may have moved.
             if has_failed and (is_new or not version.digest):
                 tried_newer.add(name)
-            if name in stored.failed and is_new:
+            has_same_image = versions.is_same_image(working[0].image, version.image)
+            if is_new and (has_same_image or name in stored.failed):
                 tried_newer.add(name)
-            if not is_new or name in (*stored.holds, *stored.failed):
+            if has_same_image or name in (*stored.holds, *stored.failed):
                 continue
             if has_failed:
                 stored.failed.append(name)
