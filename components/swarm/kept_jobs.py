@@ -71,8 +71,8 @@ def _is_outdated(stored: record.Record, job: holds.Candidate) -> bool:
     working = stored.list_working(job.name)
     if not working:
         return False
-    newest, released = working[0], working[-1]
-    unreleased = set(released.list_changes(newest))
+    released = working[-1]
+    unreleased = set(released.list_changes(working[0]))
     return not unreleased.issubset(released.list_changes(job.version))
 
 
