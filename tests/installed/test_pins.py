@@ -3,11 +3,10 @@
 import os
 import subprocess
 import sys
-import zipfile
 
 import pytest
 
-from tests import checkout
+from tests import checkout, wheels
 
 PROJECT = "name: notes\nruntime: {name: python, options: {virtualenv: env}}\n"
 
@@ -23,18 +22,12 @@ class Repository:
 
     def pin(self, commit):
         """Pin a wheel whose command prints its commit. All have the same number."""
-        wheel = self.folder / commit / "azure_swarm-0.2.0-py3-none-any.whl"
-        wheel.parent.mkdir()
-        about = "azure_swarm-0.2.0.dist-info"
+        folder = self.folder / commit
+        folder.mkdir()
         files = {
-            "azure_swarm/__main__.py": f"import json, sys; print('{commit}', *sys.argv[1:])",
-            f"{about}/METADATA": "Metadata-Version: 2.1\nName: azure-swarm\nVersion: 0.2.0\n",
-            f"{about}/WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
-            f"{about}/RECORD": "",
+            "azure_swarm/__main__.py": f"import json, sys; print('{commit}', *sys.argv[1:])"
         }
-        with zipfile.ZipFile(wheel, "w") as archive:
-            for name, text in files.items():
-                archive.writestr(name, text)
+        wheel = wheels.write(folder, "azure-swarm", "0.2.0", files=files)
         self.require(f"azure-swarm @ {wheel.as_uri()}")
 
     def require(self, line):

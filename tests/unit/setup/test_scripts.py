@@ -5,10 +5,11 @@ import pathlib
 import shutil
 import subprocess
 import sys
-import zipfile
 
 import pytest
 import yaml
+
+from tests import wheels
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 # The commands that the scripts need. Tests add others to PATH.
@@ -105,15 +106,7 @@ def test_an_upgrade_of_python_renews_its_packages(machine):
 
 def write_wheel(folder, name, version, metadata):
     """Write an empty package, and return its line for a lock file."""
-    wheel = folder / f"{name}-{version}-py3-none-any.whl"
-    files = {
-        "METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n{metadata}\n",
-        "WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
-        "RECORD": "",
-    }
-    with zipfile.ZipFile(wheel, "w") as archive:
-        for file, text in files.items():
-            archive.writestr(f"{name}-{version}.dist-info/{file}", text)
+    wheel = wheels.write(folder, name, version, metadata)
     return f"{name}=={version} --hash=sha256:{hashlib.sha256(wheel.read_bytes()).hexdigest()}\n"
 
 
