@@ -4,6 +4,8 @@ has checked them.
 
 import importlib.metadata
 import re
+import subprocess
+import sys
 
 import pytest
 from packaging.requirements import Requirement
@@ -53,6 +55,15 @@ def test_the_pins_include_the_extras_that_other_packages_require():
 
     assert required
     assert required <= pinned
+
+
+def test_the_installed_packages_have_all_their_dependencies():
+    """The set-up installs with --no-deps, so pip does not check the lock file then."""
+    done = subprocess.run(
+        [sys.executable, "-m", "pip", "check"], capture_output=True, text=True
+    )
+
+    assert done.returncode == 0, done.stdout
 
 
 def test_no_lock_names_a_registry():
