@@ -27,6 +27,8 @@ SCRIPTS = {
 }
 # After this long without news, print which parts are still running.
 _SECONDS = 8
+# After this long, say why a part has not stopped yet.
+_SECONDS_TO_END = 2
 _ENDINGS = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP}
 _VIRTUALENV = re.compile(r"""^[^#\n]*\bvirtualenv"?: *["']?([^"'#,}\n]+)""", re.M)
 NO_SANDBOX = (
@@ -79,7 +81,7 @@ def provide(parts: Sequence[str], scripts: Mapping[str, pathlib.Path] = SCRIPTS)
                 ),
                 start_new_session=True,
             )
-            stack.callback(_end, running[part])
+            stack.callback(_end, part, running[part])
             threading.Thread(target=wait, args=[part], daemon=True).start()
 
         started = time.monotonic()
@@ -100,12 +102,17 @@ def provide(parts: Sequence[str], scripts: Mapping[str, pathlib.Path] = SCRIPTS)
     return 0
 
 
-def _end(process: subprocess.Popen[bytes]) -> None:
+def _end(part: str, process: subprocess.Popen[bytes]) -> None:
     """End a part and all its processes. The part removes its temporary files itself."""
     if process.poll() is None:
         with contextlib.suppress(ProcessLookupError):
             os.killpg(process.pid, signal.SIGTERM)
-        process.wait()
+        try:
+            process.wait(timeout=_SECONDS_TO_END)
+        except subprocess.TimeoutExpired:
+            reason = "If apt is installing a package, that installation finishes first."
+            print(f"Waiting for {part} to stop. {reason}", file=sys.stderr)
+            process.wait()
 
 
 def make_environment(

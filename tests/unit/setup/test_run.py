@@ -9,6 +9,7 @@ import pathlib
 import shutil
 import signal
 import subprocess
+import threading
 
 import pytest
 
@@ -189,6 +190,27 @@ def test_a_failing_part_does_not_interrupt_the_installation_of_a_package(checkou
             fcntl.flock(lock, fcntl.LOCK_EX)
     os.close(over)
 
+    assert (checkout.folder / "installed").exists()
+
+
+def test_an_interrupted_run_says_why_it_waits_for_apt(checkout):
+    checkout.write("id", "#!/bin/sh\necho 0\n")
+    checkout.write("apt-get", APT_GET)
+    checkout.add("venv", "true")
+    checkout.add("toolchain", "make_work .; apt_install 'Go is missing' golang")
+    over = os.open(checkout.folder / "over", os.O_RDWR)
+    deadline = threading.Timer(SECONDS, os.write, [over, b"\n"])
+
+    with checkout.start() as run:
+        (checkout.folder / "begun").read_text()
+        deadline.start()
+        run.send_signal(signal.SIGINT)
+        has_explained = any("If apt is installing" in line for line in run.stderr)
+        deadline.cancel()
+        os.write(over, b"\n")
+    os.close(over)
+
+    assert has_explained
     assert (checkout.folder / "installed").exists()
 
 
