@@ -1,12 +1,13 @@
 """Decides which one-off jobs get zero replicas in an update that keeps the running images."""
 
+import functools
 from collections.abc import Mapping, Sequence
 
 import pulumi
 
 from azure_swarm import compose, failures
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import service_images
+from azure_swarm.components.swarm import env_values, service_images
 from azure_swarm.engine_api import Service, automation, one_off_jobs
 from azure_swarm.releases import holds, record
 
@@ -30,17 +31,40 @@ def suspend(
         if _is_idle_job(stored, job):
             # Its rollback may be lifted, but it still has the older image.
             suspended[key] = True
+            reason = "it has no replicas now, and this update keeps the images"
         elif not is_held and images.find_kept(key) and _can_suspend(job.spec):
             # An older migration may fail on the schema that a newer one has left.
             suspended[key] = _is_outdated(stored, job) or images.has_failed_image(key)
+            reason = "an unfinished update may have run an unreleased version of it"
         if key in suspended and not is_held:
             waiting = [
                 new_pulled[one]
                 for one in new_pulled
                 if key in model.depends_on.get(one, {})
             ]
-            suspended[key] = _refuse_waiting(job.name, waiting, suspended[key])
+            checked = _refuse_waiting(job.name, waiting, suspended[key])
+            report = functools.partial(_report, stored, job, reason)
+            suspended[key] = checked.apply(report)
     return suspended
+
+
+def _report(
+    stored: record.Record, job: holds.Candidate, reason: str, is_suspended: bool
+) -> bool:
+    """Return `is_suspended`, after a warning with its reason and the command that runs the job."""
+    if not is_suspended or one_off_jobs.has_no_replicas(job.spec):
+        return is_suspended
+    if job.spec.is_on_every_node:
+        pulumi.warn(
+            f"Job '{job.name}' is global, so it cannot get zero replicas, although {reason}."
+        )
+    else:
+        command = stored.suggest_deployment(env_values.make_hints())
+        pulumi.warn(
+            f"Job '{job.name}' gets zero replicas, because {reason}. To run the job, check "
+            f"out a commit that matches the current data, and run '{command}'."
+        )
+    return True
 
 
 def _refuse_waiting(

@@ -1,5 +1,7 @@
 """A new swarm runs a one-off job again, unless a newer version of the job may have run."""
 
+import re
+
 import pytest
 
 from tests.team import one_source, outages, runbooks, test_jobs
@@ -8,6 +10,7 @@ from tests.team.lab import WEB
 from tests.team.model import kills
 
 _PULLED = {"image": "flyway:10", "command": ["migrate"]}
+_WARNING = "Job 'notes_migrate' gets zero replicas"
 
 
 @pytest.fixture
@@ -57,6 +60,12 @@ def _take_step(team, step):
         case "failed build":
             team.commit("typo")
             assert team.ada.run(UP).code
+        case "plain failed build":
+            team.commit("typo")
+            assert team.ada.pulumi(test_jobs.PLAIN_UP).code
+        case "continued failed build":
+            team.commit("typo")
+            assert team.ada.pulumi(f"{test_jobs.PLAIN_UP} --continue-on-error").code
         case "fix":
             team.release("v3")
 
@@ -67,6 +76,9 @@ def _take_step(team, step):
         ("failed build", ["v1"]),
         ("failed repair", ["v1"]),
         ("killed up", []),
+        ("killed up, plain failed build", []),
+        ("killed up, continued failed build", []),
+        ("plain failed build, fix", ["v3"]),
         ("up, repair", []),
         ("up, repair, fix", ["v3"]),
         *(
@@ -81,6 +93,7 @@ def _take_step(team, step):
                 "plain up, failed repair",
                 "killed up, failed build",
                 "killed up, job ends, failed build",
+                "killed up, plain failed build, failed build",
             )
         ),
     ],
@@ -94,9 +107,77 @@ def test_a_migration_runs_unless_a_newer_migration_may_have_run(
         _take_step(team, step)
     team.migrations.clear()
 
-    _lose_swarm(hosts(), team.ada).follow(through=4)
+    runbook = _lose_swarm(hosts(), team.ada)
+    runbook.follow(through=4)
 
     assert team.migrations == migrations
+    assert (_WARNING in runbook.result.text) == (not migrations)
+
+
+def test_plain_pulumi_does_not_hide_a_killed_migration_on_a_dead_manager(
+    fast_lab, hosts
+):
+    team = _release(fast_lab)
+    team.commit("v2")
+    _take_step(team, "killed up")
+    failures = hosts()
+    failures.hang("manager-0")
+    assert team.ada.pulumi(test_jobs.PLAIN_UP).code
+    team.migrations.clear()
+
+    _lose_swarm(failures, team.ada).follow(through=4)
+
+    assert team.migrations == []
+
+
+@pytest.mark.parametrize("is_needed", [False, True])
+def test_the_advised_command_runs_a_skipped_job(fast_lab, hosts, is_needed):
+    worker = {"build": ".", "command": ["work"], "depends_on": ["migrate"]}
+    team = _release(fast_lab, worker=worker)
+    limited = {"resources": {"limits": {"memory": "64M"}}}
+    team.edit("migrate", deploy=limited)
+    _fail_database(team, UP)
+    team.migrations.clear()
+    runbook = _lose_swarm(hosts(), team.ada)
+    fast_lab.fails = lambda container: (
+        is_needed and container.get("Args") == ["work"] and not team.migrations
+    )
+    if is_needed:
+        runbook.fail_at(4)
+    else:
+        runbook.follow(through=4)
+    repeated = team.ada.run(test_jobs.KEEP_IMAGES)
+    advice = rf"{_WARNING}.* run 'azure-swarm (.*)'"
+    command = re.search(advice, runbook.result.text)[1]
+    assert re.search(advice, repeated.text)[1] == command
+    assert team.migrations == []
+
+    team.ada.must(f"{command} --yes", cloud=None)
+
+    assert team.migrations == ["v1"]
+
+
+@pytest.mark.parametrize(
+    ("deploy", "warnings", "migrations"),
+    [
+        ({"mode": "global-job"}, ["Job 'notes_migrate' is global"], ["v1"]),
+        ({"replicas": 0}, [], []),
+    ],
+)
+def test_the_warning_is_true_for_a_job_whose_replicas_cannot_change(
+    fast_lab, hosts, deploy, warnings, migrations
+):
+    job = {"build": ".", "command": ["migrate"], "deploy": deploy}
+    team = _release(fast_lab, migrate=job)
+    _take_step(team, "plain failed build")
+    team.migrations.clear()
+
+    runbook = _lose_swarm(hosts(), team.ada)
+    runbook.follow(through=4)
+
+    assert team.migrations == migrations
+    assert _WARNING not in runbook.result.text
+    assert all(warning in runbook.result.text for warning in warnings)
 
 
 @pytest.mark.parametrize("failing", ["manager", "db"])

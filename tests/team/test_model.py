@@ -74,8 +74,14 @@ def _read_state(checkout, stack):
     }
 
 
+def _read_agents(checkout, stack):
+    runs = checkout.pulumi(f"stack history --json -s {stack}").json
+    updates = [run for run in runs if run["kind"] == "update"]
+    return [(one["result"], one["environment"].get("exec.agent")) for one in updates]
+
+
 def _play(lab, scenario):
-    """Return the story, and the services and the state after each command."""
+    """Return the story, and the services, the state and the history after each command."""
     steps = []
     with lab:
         team = Team(lab, scenario.app)
@@ -84,6 +90,7 @@ def _play(lab, scenario):
                 versions = team.swarms[event.stack].now.specs
                 ada = team.repository.laptops["ada"]
                 steps.append(versions | _read_state(ada, event.stack))
+                steps.append(_read_agents(ada, event.stack))
     return team.story, steps
 
 

@@ -12,6 +12,8 @@ from azure_swarm.operate.display import plans, screen, transcript
 from azure_swarm.operate.stack import events, pulumi_cli
 from azure_swarm.operate.stacks import Stack
 
+_UP = ("up", f"--exec-agent={pulumi_cli.AGENT}", "--continue-on-error")
+
 
 class Verbose:
     """Lets Pulumi print its own output, and ask for confirmation itself."""
@@ -26,7 +28,7 @@ class Verbose:
 
     def update(self, options: Sequence[str]) -> pulumi_cli.Report:
         """Update the stack. Pulumi asks first, unless the options include `--yes`."""
-        report = self._stack.run_with_report("up", "--continue-on-error", *options)
+        report = self._stack.run_with_report(*_UP, *options)
         self.last_run = transcript.Transcript(screen.PlainScreen(), {}, {})
         self.last_run.is_interrupted = report.is_interrupted
         for one in report.errors:
@@ -61,8 +63,7 @@ class Summary:
 
         Raise a `ToolError` if the user declines, or if the state changes in the meantime.
         """
-        command = ["up", "--continue-on-error", *options]
-        return self._apply(["preview", *options], command, "Change")
+        return self._apply(["preview", *options], [*_UP, *options], "Change")
 
     def destroy(self, options: Sequence[str]) -> int:
         """Destroy the stack, after a confirmation as in `update`, and return the exit code."""

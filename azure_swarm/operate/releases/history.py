@@ -1,5 +1,6 @@
 """Reads Pulumi's history of updates."""
 
+import itertools
 import json
 from collections.abc import Iterator, Mapping
 from typing import Any
@@ -27,6 +28,15 @@ def has_failed(stack: Stack) -> bool:
     last = next(read_updates(stack), {})
     is_interrupted = takeover.was_interrupted(stack.public.whole_export)
     return is_interrupted or last.get("result") == "failed"
+
+
+def has_plain_failure(stack: Stack) -> bool:
+    """True if a plain `pulumi up` has failed since the last successful update."""
+    failed = itertools.takewhile(
+        lambda update: update["result"] != "succeeded", read_updates(stack)
+    )
+    facts = [update.get("environment") or {} for update in failed]
+    return any(one.get("exec.agent") != pulumi_cli.AGENT for one in facts)
 
 
 def list_changed_settings(stack: Stack, origin: origins.Origin) -> list[str]:

@@ -70,6 +70,8 @@ def save_interrupted(stack: Stack, services: Collection[str]) -> None:
 
 def save_unrecorded(stack: Stack) -> None:
     """Record the images of a killed or failed update, before the state may lose its services."""
+    # Plain Pulumi discards the pending operations that show a killed job.
+    has_lost_evidence = history.has_plain_failure(stack)
     for view in stack.list_clusters():
         stored = release_state.read_record(view.export)
         entries = release_state.index_services(view.export)
@@ -83,7 +85,7 @@ def save_unrecorded(stack: Stack) -> None:
             has_failed = bool(entries[name].get("initErrors"))
             is_new = not working[0].is_same(version)
             # A tag without a digest may have moved.
-            if has_failed and (is_new or not version.digest):
+            if has_lost_evidence or (has_failed and (is_new or not version.digest)):
                 tried_newer.add(name)
             has_same_image = versions.is_same_image(working[0].image, version.image)
             if is_new and (has_same_image or name in stored.failed):

@@ -21,6 +21,8 @@ from azure_swarm.sandbox import home
 
 _OURS = "azure-swarm"
 _PAGE_SIZE = 100
+AGENT = _OURS
+"""The name by which Pulumi's history tells our updates from a plain `pulumi up`."""
 VERBS = {
     "create": "created",
     "create-replacement": "replaced",

@@ -44,7 +44,7 @@ def _make_parser():
     parser.add_argument("--page-size", type=int, default=10)
     for name in _SWITCHES.split():
         parser.add_argument(f"--{name}", action="store_true")
-    for name in ("color", "config-file", "event-log", "file"):
+    for name in ("color", "config-file", "event-log", "exec-agent", "file"):
         parser.add_argument(f"--{name}")
     for name in ("exclude", "target"):
         parser.add_argument(f"--{name}", action="append", default=[])
@@ -261,6 +261,8 @@ class Command:
             "config": self._config.describe(shows_secrets=False),
             "environment": _describe_checkout(),
         }
+        if options.exec_agent:
+            update["environment"]["exec.agent"] = options.exec_agent
         self._stack.history.insert(0, update)
         return _FAILED if report.has_failed else 0
 

@@ -60,6 +60,7 @@ PROVIDER = {
     },
 }
 BLOCKED = "The jump host at 20.1.2.3:22 does not respond (no answer within 15 s)"
+UP = "up --exec-agent=azure-swarm --continue-on-error"
 NO_BUILDS = "--exclude=**:RemoteImage::*-build"
 UNFINISHED = "The last 'up' of stack dev did not finish"
 HOST_URN = (
@@ -92,8 +93,8 @@ def machines():
 @pytest.mark.parametrize(
     ("command", "cloud", "expected"),
     [
-        (up.run, SANDBOX, ["up --continue-on-error --yes --skip-preview"]),
-        (functools.partial(up.run, verbose=True), AZURE, ["up --continue-on-error"]),
+        (up.run, SANDBOX, [f"{UP} --yes --skip-preview"]),
+        (functools.partial(up.run, verbose=True), AZURE, [UP]),
         (preview.run, SANDBOX, ["preview"]),
         (refresh.run, SANDBOX, [f"refresh --yes --skip-preview {NO_BUILDS}"]),
         (refresh.run, AZURE, [f"refresh {NO_BUILDS}"]),
@@ -193,10 +194,10 @@ def test_up_builds_an_image_once_more_that_its_push_did_not_find(message):
 
     assert up.run(open_stack(pulumi)) == 7
     assert pulumi.commands == [
-        "up --continue-on-error --yes --skip-preview",
+        f"{UP} --yes --skip-preview",
         "refresh --yes --skip-preview "
         "--target=urn:docker:index/remoteImage:RemoteImage::shop_api-build",
-        "up --continue-on-error --yes --skip-preview",
+        f"{UP} --yes --skip-preview",
     ]
 
 
@@ -209,7 +210,7 @@ def test_up_first_checks_which_pending_creates_exist_on_azure():
         "stack import",
         "refresh --yes --skip-preview --target=urn:m",
         "stack import",
-        "up --continue-on-error --yes --skip-preview",
+        f"{UP} --yes --skip-preview",
     ]
 
 
@@ -250,7 +251,7 @@ def test_pending_creates_that_find_their_resource_again_are_only_dropped():
 
     assert pulumi.commands == [
         "stack import",
-        "up --continue-on-error --yes --skip-preview",
+        f"{UP} --yes --skip-preview",
     ]
 
 
@@ -285,7 +286,7 @@ def test_the_subscription_of_the_settings_wins_over_the_environments(monkeypatch
 
 @pytest.mark.parametrize(
     ("command", "expected"),
-    [(up.run, "up --continue-on-error --yes"), (down.run, "destroy --yes")],
+    [(up.run, f"{UP} --yes"), (down.run, "destroy --yes")],
 )
 def test_a_preview_refuses_to_delete_protected_resources_before_anything_changes(
     command, expected
