@@ -121,6 +121,10 @@ class Version:
             changed.append(BACKEND_PORT)
         return changed
 
+    def list_changed_values(self, other: "Version") -> set[str]:
+        """List the commands, variables and configs that differ."""
+        return set(self.list_changes(other)) - {*_OTHER_PARTS.values(), BACKEND_PORT}
+
     def renew_ids(self, lost: "Version", recreated: "Version") -> "Version":
         """Return this version with the networks and secrets that a new swarm has recreated.
 

@@ -6,10 +6,12 @@ from collections.abc import Mapping, Sequence
 import pulumi
 
 from azure_swarm import compose, failures
+from azure_swarm.components import last_update
 from azure_swarm.components.host import present
 from azure_swarm.components.swarm import env_values, service_images
 from azure_swarm.engine_api import Service, automation, one_off_jobs
-from azure_swarm.releases import holds, record
+from azure_swarm.providers.swarm import sdk
+from azure_swarm.releases import holds, record, versions
 
 
 def suspend(
@@ -34,7 +36,7 @@ def suspend(
             reason = "it has no replicas now, and this update keeps the images"
         elif not is_held and images.find_kept(key) and _can_suspend(job.spec):
             # An older migration may fail on the schema that a newer one has left.
-            suspended[key] = _is_outdated(stored, job) or images.has_failed_image(key)
+            suspended[key] = _may_be_outdated(stored, images, key, job)
             reason = "an unfinished update may have run an unreleased version of it"
         if key in suspended and not is_held:
             waiting = [
@@ -90,14 +92,41 @@ def _can_suspend(spec: Service) -> bool:
     return is_job and not automation.find_schedule(spec.source)
 
 
-def _is_outdated(stored: record.Record, job: holds.Candidate) -> bool:
-    """True if the checkout would undo a change that succeeded in an unfinished update."""
+def _may_be_outdated(
+    stored: record.Record,
+    images: service_images.ServiceImages,
+    key: str,
+    job: holds.Candidate,
+) -> pulumi.Input[bool]:
+    """True if the job could get an older image or older values than it has last run with."""
+    has_failed_image = images.has_failed_image(key)
     working = stored.list_working(job.name)
     if not working:
-        return False
-    released = working[-1]
-    unreleased = set(released.list_changes(working[0]))
-    return not unreleased.issubset(released.list_changes(job.version))
+        return has_failed_image
+    deployed = _read_version(images.get_deployed(key))
+
+    def compare(failed: Mapping[str, bool]) -> bool:
+        # Only the state has the values of a killed update. Failed values may be corrected.
+        last = deployed if deployed and not failed["run"] else working[0]
+        unreleased = last.list_changed_values(working[-1])
+        # Nothing shows whether the checkout's other value is older or newer.
+        edited = last.list_changed_values(job.version)
+        return failed["image"] or bool(unreleased & edited)
+
+    failed = pulumi.Output.all(image=has_failed_image, run=images.has_failed_run(key))
+    return failed.apply(compare)
+
+
+def _read_version(deployed: Service) -> versions.Version | None:
+    """Return the version of a spec in the state; None if it is lost, or one of its configs is."""
+    configs = {
+        state.get("configId", ""): state
+        for state in last_update.list_states(sdk.Config.token)
+    }
+    has_configs = all(mount.get("ConfigID") in configs for mount in deployed.configs)
+    if deployed.image and has_configs:
+        return versions.make_version(deployed.source, configs, ())
+    return None
 
 
 def _is_idle_job(stored: record.Record, service: holds.Candidate) -> bool:

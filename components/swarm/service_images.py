@@ -184,7 +184,7 @@ class ServiceImages:
         """Return the running image of a service, if this update keeps the images."""
         if not self._update.keeps_images:
             return ""
-        deployed = self._get_deployed(service)
+        deployed = self.get_deployed(service)
         stored = self._update.record
         name = self._model.services[service]["Name"]
         working = stored.list_working(name)
@@ -200,7 +200,7 @@ class ServiceImages:
         """True if a job has failed with an image that has never succeeded."""
         stored = self._update.record
         name = self._model.services[service]["Name"]
-        if not self._get_deployed(service).image:
+        if not self.get_deployed(service).image:
             return name in stored.tried_newer
         is_new = bool(stored.releases and not stored.list_working(name))
 
@@ -210,7 +210,14 @@ class ServiceImages:
 
         return self._observe_kept(service).apply(compare)
 
-    def _get_deployed(self, service: str) -> Service:
+    def has_failed_run(self, service: str) -> pulumi.Input[bool]:
+        """True if a job still exists, and its last run has failed."""
+        if not self.get_deployed(service).image:
+            return False
+        return self._observe_kept(service).apply(lambda images: bool(images["failed"]))
+
+    def get_deployed(self, service: str) -> Service:
+        """Return a service's spec in the previous state, which is empty if it is new or lost."""
         state = last_update.find(sdk.Service.token, self._make_name(service))
         return Service(state.get("spec"))
 
@@ -234,7 +241,7 @@ class ServiceImages:
             )
         images = {"image": kept, "failed": "", **found}
         if name in self._update.record.failed and "failed" not in found:
-            images["failed"] = self._get_deployed(service).image
+            images["failed"] = self.get_deployed(service).image
         is_outdated = not versions.is_same_image(images["image"], kept)
         if is_outdated and name in self._update.record.holds:
             # The service's values and ports were chosen for the image in the state.

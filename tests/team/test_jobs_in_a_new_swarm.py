@@ -319,17 +319,105 @@ def test_an_older_script_does_not_run_after_a_newer_script_has_succeeded(
     assert len(runs) == 1
 
 
-@pytest.mark.parametrize(("script", "count"), [("v1", 0), ("v3", 1)])
-def test_a_repair_of_the_same_swarm_skips_only_the_older_script(
-    fast_lab, script, count
-):
-    ada = _stop_at_web(fast_lab, _edit_schema, is_killed=False)
-    ada.write("schema.sql", script)
+@pytest.mark.parametrize("is_killed", [False, True])
+def test_a_repair_of_the_same_swarm_skips_the_older_script(fast_lab, is_killed):
+    ada = _stop_at_web(fast_lab, _edit_schema, is_killed)
+    ada.write("schema.sql", "v1")
+    runs = one_source.watch_migrations(fast_lab)
+
+    assert _WARNING in ada.must(test_jobs.KEEP_IMAGES).text
+    assert runs == []
+
+
+@pytest.mark.parametrize(
+    "edit", [{"environment": {"DB": "new"}}, {"mem_limit": "64M"}], ids=str
+)
+def test_a_repair_runs_a_job_whose_edit_undoes_nothing(fast_lab, edit):
+    edited = {}
+
+    def edit_first(ada, services):
+        _edit_schema(ada, services)
+        services["migrate"]["mem_limit"] = "32M"
+        edited.update(services)
+
+    ada = _stop_at_web(fast_lab, edit_first, is_killed=False)
+    edited["migrate"] |= edit
+    ada.compose(edited)
     runs = one_source.watch_migrations(fast_lab)
 
     ada.must(test_jobs.KEEP_IMAGES)
 
-    assert len(runs) == count
+    assert len(runs) == 1
+
+
+@pytest.mark.parametrize("is_plain", [False, True])
+def test_a_repair_runs_the_fix_of_a_failed_job(fast_lab, is_plain):
+    team = one_source.Team(fast_lab, migrate=dict(_PULLED))
+    team.release("v1")
+    team.edit("migrate", environment={"DB": "typo"})
+    fast_lab.fails = lambda container: "DB=typo" in container.get("Env", ())
+    ada = team.ada
+    assert (ada.pulumi(test_jobs.PLAIN_UP) if is_plain else ada.run(UP)).code
+    team.edit("migrate", environment={"DB": "new"})
+    team.migrations.clear()
+
+    ada.must(test_jobs.KEEP_IMAGES)
+
+    assert len(team.migrations) == 1
+
+
+def test_a_repair_runs_a_script_that_a_failed_update_has_skipped(fast_lab):
+    team = _release(fast_lab, migrate=dict(_PULLED))
+    team.ada.write("schema.sql", "v1")
+    team.edit("migrate", volumes=["./schema.sql:/schema.sql:ro"])
+    team.release("v1")
+    team.ada.write("schema.sql", "v2")
+    _fail_database(team, test_jobs.KEEP_IMAGES)
+    team.migrations.clear()
+
+    team.ada.must(test_jobs.KEEP_IMAGES)
+
+    assert len(team.migrations) == 1
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_the_second_script_does_not_run_after_the_third(fast_lab, hosts, is_lost):
+    def edit(ada, services):
+        _edit_schema(ada, services)
+        services["api"]["image"] = "api:2"
+
+    ada = _stop_at_web(fast_lab, edit, is_killed=False)
+    ada.write("schema.sql", "v3")
+    ada.commit()
+    assert ada.run(UP).code
+    runs = one_source.watch_migrations(fast_lab)
+
+    if is_lost:
+        _lose_swarm(hosts(), ada).follow(through=4)
+    else:
+        ada.git("checkout", "HEAD~")
+        ada.must(test_jobs.KEEP_IMAGES)
+
+    assert runs == []
+
+
+def test_an_older_command_with_a_secret_does_not_run(fast_lab, hosts):
+    job = {**_PULLED, "command": ["migrate", "-password=${PASSWORD}", "-target=41"]}
+    after_job = {"migrate": {"condition": "service_completed_successfully"}}
+    services = {"migrate": job, "web": WEB | {"depends_on": after_job}}
+    ada = fast_lab.start(services)
+    ada.must("pulumi config set --secret --path variables.PASSWORD hunter2hunter2")
+    ada.release("v1")
+    job["command"][-1] = "-target=42"
+    ada.compose(services)
+    ada.code("broken")
+    ada.commit()
+    assert ada.run(UP).code
+    runs = one_source.watch_migrations(fast_lab)
+
+    _lose_swarm(hosts(), ada).follow(through=4)
+
+    assert runs == []
 
 
 def test_a_newer_script_runs_if_its_commit_is_checked_out(fast_lab, hosts):
