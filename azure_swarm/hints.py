@@ -48,6 +48,11 @@ class Hints:
         flag = "-s" if name == "STACK" else f"--{name.lower().replace('_', '-')}"
         return f"{flag} {_quote(value)}" if value and value is not True else flag
 
+    def up(self, **options: str | bool) -> str:
+        """Return `up` with those options that are set. In a shell, APPLICATION is its argument."""
+        given = {name: value for name, value in options.items() if value}
+        return self.make("up", **given).replace(" --application ", " ")
+
     def promote(self, source: str, release: int = 0) -> str:
         """Return the command that promotes a release, by default the running one."""
         options = {"RELEASE": str(release)} if release else {}

@@ -41,6 +41,8 @@ DOCKER_HUB = "docker.io"
 OLD_DOCKER_HUB = "index.docker.io"
 """Another name of it, which Docker still reads."""
 
+CONTENT_KEYS = ("name", "data", "templating", "driver")
+"""The inputs that identify a config or secret."""
 _HASH_DIGITS = 10
 _HASH_LENGTH = 1 + _HASH_DIGITS
 
@@ -88,6 +90,12 @@ def add_hash(name: str, content: Any) -> str:
     text = json.dumps(content, sort_keys=True)
     digest = hashlib.sha256(text.encode()).hexdigest()
     return f"{name}-{digest[:_HASH_DIGITS]}"
+
+
+def name_content(inputs: Mapping[str, Any]) -> str:
+    """Return the name on the swarm of a config or secret with the given resource inputs."""
+    content = {key: inputs.get(key) for key in CONTENT_KEYS}
+    return add_hash(inputs["name"], content)
 
 
 def get_registry(image: str) -> str:

@@ -76,7 +76,7 @@ def decide(
 
     suspended = {}
     if update.keeps_images:
-        suspended = kept_jobs.suspend(model, update.record, images, candidates, held)
+        suspended = kept_jobs.suspend(model, update, images, candidates, held)
 
     decisions = {}
     for key, one in candidates.items():

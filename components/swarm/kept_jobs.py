@@ -6,17 +6,19 @@ from collections.abc import Mapping, Sequence
 import pulumi
 
 from azure_swarm import compose, failures
-from azure_swarm.components import last_update
-from azure_swarm.components.host import present
-from azure_swarm.components.swarm import env_values, service_images
+from azure_swarm.components.swarm import (
+    env_values,
+    job_values,
+    release_record,
+    service_images,
+)
 from azure_swarm.engine_api import Service, automation, one_off_jobs
-from azure_swarm.providers.swarm import sdk
-from azure_swarm.releases import holds, record, versions
+from azure_swarm.releases import holds, record
 
 
 def suspend(
     model: compose.StackSpec,
-    stored: record.Record,
+    update: release_record.Update,
     images: service_images.ServiceImages,
     services: Mapping[str, holds.Candidate],
     held: holds.Holds,
@@ -30,13 +32,15 @@ def suspend(
     suspended: dict[str, pulumi.Input[bool]] = {}
     for key, job in services.items():
         is_held = job.name in held
-        if _is_idle_job(stored, job):
+        if _is_idle_job(update.record, job, images.get_deployed(key)):
             # Its rollback may be lifted, but it still has the older image.
             suspended[key] = True
             reason = "it has no replicas now, and this update keeps the images"
         elif not is_held and images.find_kept(key) and _can_suspend(job.spec):
             # An older migration may fail on the schema that a newer one has left.
-            suspended[key] = _may_be_outdated(stored, images, key, job)
+            is_outdated = job_values.may_be_outdated(model, update, images, key)
+            causes = pulumi.Output.all(images.has_failed_image(key), is_outdated)
+            suspended[key] = causes.apply(any)
             reason = "an unfinished update may have run an unreleased version of it"
         if key in suspended and not is_held:
             waiting = [
@@ -45,13 +49,13 @@ def suspend(
                 if key in model.depends_on.get(one, {})
             ]
             checked = _refuse_waiting(job.name, waiting, suspended[key])
-            report = functools.partial(_report, stored, job, reason)
+            report = functools.partial(_report, update, job, reason)
             suspended[key] = checked.apply(report)
     return suspended
 
 
 def _report(
-    stored: record.Record, job: holds.Candidate, reason: str, is_suspended: bool
+    update: release_record.Update, job: holds.Candidate, reason: str, is_suspended: bool
 ) -> bool:
     """Return `is_suspended`, after a warning with its reason and the command that runs the job."""
     if not is_suspended or one_off_jobs.has_no_replicas(job.spec):
@@ -61,12 +65,22 @@ def _report(
             f"Job '{job.name}' is global, so it cannot get zero replicas, although {reason}."
         )
     else:
-        command = stored.suggest_deployment(env_values.make_hints())
-        pulumi.warn(
-            f"Job '{job.name}' gets zero replicas, because {reason}. To run the job, check "
-            f"out a commit that matches the current data, and run '{command}'."
-        )
+        advice = _advise(update)
+        pulumi.warn(f"Job '{job.name}' gets zero replicas, because {reason}. {advice}")
     return True
+
+
+def _advise(update: release_record.Update) -> str:
+    """Return a sentence on how to run a suspended job."""
+    commands = env_values.make_hints()
+    promotion = update.record.promotion
+    if promotion and not promotion.is_complete:
+        command = commands.promote(promotion.stack, promotion.release)
+        step = f"promote a release that matches the current data, as in '{command}'"
+    else:
+        command = commands.up(APPLICATION=update.request.application)
+        step = f"check out a commit that matches the current data, and run '{command}'"
+    return f"To run the job, {step}."
 
 
 def _refuse_waiting(
@@ -92,47 +106,12 @@ def _can_suspend(spec: Service) -> bool:
     return is_job and not automation.find_schedule(spec.source)
 
 
-def _may_be_outdated(
-    stored: record.Record,
-    images: service_images.ServiceImages,
-    key: str,
-    job: holds.Candidate,
-) -> pulumi.Input[bool]:
-    """True if the job could get an older image or older values than it has last run with."""
-    has_failed_image = images.has_failed_image(key)
-    working = stored.list_working(job.name)
-    if not working:
-        return has_failed_image
-    deployed = _read_version(images.get_deployed(key))
-
-    def compare(failed: Mapping[str, bool]) -> bool:
-        # Only the state has the values of a killed update. Failed values may be corrected.
-        last = deployed if deployed and not failed["run"] else working[0]
-        unreleased = last.list_changed_values(working[-1])
-        # Nothing shows whether the checkout's other value is older or newer.
-        edited = last.list_changed_values(job.version)
-        return failed["image"] or bool(unreleased & edited)
-
-    failed = pulumi.Output.all(image=has_failed_image, run=images.has_failed_run(key))
-    return failed.apply(compare)
-
-
-def _read_version(deployed: Service) -> versions.Version | None:
-    """Return the version of a spec in the state; None if it is lost, or one of its configs is."""
-    configs = {
-        state.get("configId", ""): state
-        for state in last_update.list_states(sdk.Config.token)
-    }
-    has_configs = all(mount.get("ConfigID") in configs for mount in deployed.configs)
-    if deployed.image and has_configs:
-        return versions.make_version(deployed.source, configs, ())
-    return None
-
-
-def _is_idle_job(stored: record.Record, service: holds.Candidate) -> bool:
+def _is_idle_job(
+    stored: record.Record, service: holds.Candidate, deployed: Service
+) -> bool:
     """True for a job that has zero replicas, although the user has not changed their number."""
     recorded = stored.services.get(service.name)
     if recorded and "replicas" in recorded.list_changes(service.version):
         return False
-    deployed = map(Service, present.list_specs(service.name))
-    return service.spec.may_end and any(map(one_off_jobs.has_no_replicas, deployed))
+    is_idle = bool(deployed.image) and one_off_jobs.has_no_replicas(deployed)
+    return service.spec.may_end and is_idle

@@ -21,6 +21,8 @@ class Team:
             "web": {"build": ".", "deploy": FAST, "depends_on": _AFTER_JOB},
             "worker": {"build": ".", "command": ["work"], "deploy": FAST},
         } | changes
+        self.sections = {}
+        """The compose file's other top-level sections, which the next `edit` writes."""
         files = {"Dockerfile": "FROM scratch\nCOPY . /\n", "version": "v1"}
         self.ada = lab.start(self.services, files, stacks=stacks)
         self.migrations = watch_migrations(lab)
@@ -28,7 +30,7 @@ class Team:
     def edit(self, name, **keys):
         """Add a service, or change its keys, and commit the compose file."""
         self.services[name] = self.services.get(name, {}) | keys
-        self.ada.compose(self.services)
+        self.ada.compose(self.services, **self.sections)
         self.ada.commit()
 
     def commit(self, version):

@@ -5,12 +5,16 @@ import re
 import pytest
 
 from tests.team import one_source, outages, runbooks, test_jobs
-from tests.team.data_story import UP, service
+from tests.team.data_story import UP
 from tests.team.lab import WEB
-from tests.team.model import kills
-
-_PULLED = {"image": "flyway:10", "command": ["migrate"]}
-_WARNING = "Job 'notes_migrate' gets zero replicas"
+from tests.team.migrations import (
+    PULLED,
+    WARNING,
+    edit_schema,
+    fail_database,
+    release,
+    stop_at_web,
+)
 
 
 @pytest.fixture
@@ -23,21 +27,6 @@ def _lose_swarm(hosts, checkout):
     runbook = runbooks.Runbook("All managers are lost", checkout)
     runbook.skip(3)
     return runbook
-
-
-def _release(lab, **services):
-    team = one_source.Team(lab, db=service("/data", command=["db"]), **services)
-    team.edit("migrate", depends_on=["db"])
-    team.release("v1")
-    return team
-
-
-def _fail_database(team, command):
-    """Let an update fail at the database, so that it skips the migration."""
-    team.edit("db", command=["typo"])
-    team.lab.fails = lambda container: container.get("Args") == ["typo"]
-    assert team.ada.run(command).code
-    team.edit("db", command=["db"])
 
 
 def _take_step(team, step):
@@ -56,7 +45,7 @@ def _take_step(team, step):
         case "repair":
             team.ada.must(test_jobs.KEEP_IMAGES)
         case "failed repair":
-            _fail_database(team, test_jobs.KEEP_IMAGES)
+            fail_database(team, test_jobs.KEEP_IMAGES)
         case "failed build":
             team.commit("typo")
             assert team.ada.run(UP).code
@@ -101,7 +90,7 @@ def _take_step(team, step):
 def test_a_migration_runs_unless_a_newer_migration_may_have_run(
     fast_lab, hosts, steps, migrations
 ):
-    team = _release(fast_lab)
+    team = release(fast_lab)
     team.commit("v2")
     for step in steps.split(", "):
         _take_step(team, step)
@@ -111,13 +100,13 @@ def test_a_migration_runs_unless_a_newer_migration_may_have_run(
     runbook.follow(through=4)
 
     assert team.migrations == migrations
-    assert (_WARNING in runbook.result.text) == (not migrations)
+    assert (WARNING in runbook.result.text) == (not migrations)
 
 
 def test_plain_pulumi_does_not_hide_a_killed_migration_on_a_dead_manager(
     fast_lab, hosts
 ):
-    team = _release(fast_lab)
+    team = release(fast_lab)
     team.commit("v2")
     _take_step(team, "killed up")
     failures = hosts()
@@ -133,10 +122,10 @@ def test_plain_pulumi_does_not_hide_a_killed_migration_on_a_dead_manager(
 @pytest.mark.parametrize("is_needed", [False, True])
 def test_the_advised_command_runs_a_skipped_job(fast_lab, hosts, is_needed):
     worker = {"build": ".", "command": ["work"], "depends_on": ["migrate"]}
-    team = _release(fast_lab, worker=worker)
+    team = release(fast_lab, worker=worker)
     limited = {"resources": {"limits": {"memory": "64M"}}}
     team.edit("migrate", deploy=limited)
-    _fail_database(team, UP)
+    fail_database(team, UP)
     team.migrations.clear()
     runbook = _lose_swarm(hosts(), team.ada)
     fast_lab.fails = lambda container: (
@@ -147,7 +136,7 @@ def test_the_advised_command_runs_a_skipped_job(fast_lab, hosts, is_needed):
     else:
         runbook.follow(through=4)
     repeated = team.ada.run(test_jobs.KEEP_IMAGES)
-    advice = rf"{_WARNING}.* run 'azure-swarm (.*)'"
+    advice = rf"{WARNING}.* run 'azure-swarm (.*)'"
     command = re.search(advice, runbook.result.text)[1]
     assert re.search(advice, repeated.text)[1] == command
     assert team.migrations == []
@@ -168,7 +157,7 @@ def test_the_warning_is_true_for_a_job_whose_replicas_cannot_change(
     fast_lab, hosts, deploy, warnings, migrations
 ):
     job = {"build": ".", "command": ["migrate"], "deploy": deploy}
-    team = _release(fast_lab, migrate=job)
+    team = release(fast_lab, migrate=job)
     _take_step(team, "plain failed build")
     team.migrations.clear()
 
@@ -176,13 +165,13 @@ def test_the_warning_is_true_for_a_job_whose_replicas_cannot_change(
     runbook.follow(through=4)
 
     assert team.migrations == migrations
-    assert _WARNING not in runbook.result.text
+    assert WARNING not in runbook.result.text
     assert all(warning in runbook.result.text for warning in warnings)
 
 
 @pytest.mark.parametrize("failing", ["manager", "db"])
 def test_a_migration_runs_at_the_second_attempt(fast_lab, hosts, failing):
-    team = _release(fast_lab)
+    team = release(fast_lab)
     failures = hosts()
     runbook = _lose_swarm(failures, team.ada)
     if failing == "manager":
@@ -198,8 +187,8 @@ def test_a_migration_runs_at_the_second_attempt(fast_lab, hosts, failing):
 
 
 def test_an_unchanged_pulled_job_runs_after_an_update_has_skipped_it(fast_lab, hosts):
-    team = _release(fast_lab, migrate=dict(_PULLED))
-    _fail_database(team, UP)
+    team = release(fast_lab, migrate=dict(PULLED))
+    fail_database(team, UP)
     team.migrations.clear()
 
     _lose_swarm(hosts(), team.ada).follow(through=4)
@@ -209,7 +198,7 @@ def test_an_unchanged_pulled_job_runs_after_an_update_has_skipped_it(fast_lab, h
 
 @pytest.mark.parametrize("is_plain", [False, True])
 def test_an_older_mounted_migration_does_not_run(fast_lab, hosts, is_plain):
-    job = {**_PULLED, "volumes": ["./schema.sql:/schema.sql:ro"]}
+    job = {**PULLED, "volumes": ["./schema.sql:/schema.sql:ro"]}
     ada = fast_lab.start({"migrate": job | {"restart": "no"}}, {"schema.sql": "v1"})
     runs = one_source.watch_migrations(fast_lab)
     ada.must(UP)
@@ -225,7 +214,7 @@ def test_an_older_mounted_migration_does_not_run(fast_lab, hosts, is_plain):
 
 
 def test_a_failed_repair_keeps_the_record_of_a_killed_migration(fast_lab, hosts):
-    team = _release(fast_lab)
+    team = release(fast_lab)
     team.commit("v2")
     _take_step(team, "killed up")
     failures = hosts()
@@ -239,7 +228,7 @@ def test_a_failed_repair_keeps_the_record_of_a_killed_migration(fast_lab, hosts)
 
 
 def test_a_migration_with_an_older_secret_value_does_not_run(fast_lab, hosts):
-    job = {**_PULLED, "env_file": ["flyway.conf"], "restart": "no"}
+    job = {**PULLED, "env_file": ["flyway.conf"], "restart": "no"}
     ada = fast_lab.start({"migrate": job}, {"flyway.conf": "TARGET=41\n"})
     ada.must("env import flyway.conf")
     runs = one_source.watch_migrations(fast_lab)
@@ -258,7 +247,7 @@ def test_a_migration_with_an_older_secret_value_does_not_run(fast_lab, hosts):
 
 @pytest.mark.parametrize("is_plain", [False, True])
 def test_an_older_image_of_a_moved_tag_does_not_run(fast_lab, hosts, is_plain):
-    team = one_source.Team(fast_lab, migrate=dict(_PULLED))
+    team = one_source.Team(fast_lab, migrate=dict(PULLED))
     team.ada.set("dev", defaultsVersion=1)
     team.release("v1")
     fast_lab.tags["flyway:10"] = "second"
@@ -272,40 +261,11 @@ def test_an_older_image_of_a_moved_tag_does_not_run(fast_lab, hosts, is_plain):
     assert team.migrations == []
 
 
-def _stop_at_web(lab, edit, is_killed):
-    """Let an update apply an edit, and then stop at the web service."""
-    after_job = {"migrate": {"condition": "service_completed_successfully"}}
-    services = {
-        "api": {"image": "api:1"},
-        "migrate": {**_PULLED, "volumes": ["./schema.sql:/schema.sql:ro"]},
-        "web": WEB
-        | {"depends_on": after_job | {"api": {"condition": "service_started"}}},
-    }
-    ada = lab.start(services, {"schema.sql": "v1"})
-    ada.must(UP)
-    edit(ada, services)
-    ada.compose(services)
-    ada.code("v2" if is_killed else "broken")
-    ada.commit()
-    if is_killed:
-        with kills.Kill(lambda: lab.running()["web"] == "v2") as kill:
-            ada.pulumi(test_jobs.PLAIN_UP)
-        assert kill.has_happened
-        ada.pulumi(test_jobs.CANCEL)
-    else:
-        assert ada.run(UP).code
-    return ada
-
-
-def _edit_schema(ada, services):
-    ada.write("schema.sql", "v2")
-
-
 @pytest.mark.parametrize("is_killed", [False, True])
 def test_an_older_script_does_not_run_after_a_newer_script_has_succeeded(
     fast_lab, hosts, is_killed
 ):
-    ada = _stop_at_web(fast_lab, _edit_schema, is_killed)
+    ada = stop_at_web(fast_lab, edit_schema, is_killed)
     runs = one_source.watch_migrations(fast_lab)
 
     _lose_swarm(hosts(), ada).follow(through=4)
@@ -319,74 +279,13 @@ def test_an_older_script_does_not_run_after_a_newer_script_has_succeeded(
     assert len(runs) == 1
 
 
-@pytest.mark.parametrize("is_killed", [False, True])
-def test_a_repair_of_the_same_swarm_skips_the_older_script(fast_lab, is_killed):
-    ada = _stop_at_web(fast_lab, _edit_schema, is_killed)
-    ada.write("schema.sql", "v1")
-    runs = one_source.watch_migrations(fast_lab)
-
-    assert _WARNING in ada.must(test_jobs.KEEP_IMAGES).text
-    assert runs == []
-
-
-@pytest.mark.parametrize(
-    "edit", [{"environment": {"DB": "new"}}, {"mem_limit": "64M"}], ids=str
-)
-def test_a_repair_runs_a_job_whose_edit_undoes_nothing(fast_lab, edit):
-    edited = {}
-
-    def edit_first(ada, services):
-        _edit_schema(ada, services)
-        services["migrate"]["mem_limit"] = "32M"
-        edited.update(services)
-
-    ada = _stop_at_web(fast_lab, edit_first, is_killed=False)
-    edited["migrate"] |= edit
-    ada.compose(edited)
-    runs = one_source.watch_migrations(fast_lab)
-
-    ada.must(test_jobs.KEEP_IMAGES)
-
-    assert len(runs) == 1
-
-
-@pytest.mark.parametrize("is_plain", [False, True])
-def test_a_repair_runs_the_fix_of_a_failed_job(fast_lab, is_plain):
-    team = one_source.Team(fast_lab, migrate=dict(_PULLED))
-    team.release("v1")
-    team.edit("migrate", environment={"DB": "typo"})
-    fast_lab.fails = lambda container: "DB=typo" in container.get("Env", ())
-    ada = team.ada
-    assert (ada.pulumi(test_jobs.PLAIN_UP) if is_plain else ada.run(UP)).code
-    team.edit("migrate", environment={"DB": "new"})
-    team.migrations.clear()
-
-    ada.must(test_jobs.KEEP_IMAGES)
-
-    assert len(team.migrations) == 1
-
-
-def test_a_repair_runs_a_script_that_a_failed_update_has_skipped(fast_lab):
-    team = _release(fast_lab, migrate=dict(_PULLED))
-    team.ada.write("schema.sql", "v1")
-    team.edit("migrate", volumes=["./schema.sql:/schema.sql:ro"])
-    team.release("v1")
-    team.ada.write("schema.sql", "v2")
-    _fail_database(team, test_jobs.KEEP_IMAGES)
-    team.migrations.clear()
-
-    team.ada.must(test_jobs.KEEP_IMAGES)
-
-    assert len(team.migrations) == 1
-
-
 @pytest.mark.parametrize("is_lost", [False, True])
 def test_the_second_script_does_not_run_after_the_third(fast_lab, hosts, is_lost):
     def edit(ada, services):
-        _edit_schema(ada, services)
+        edit_schema(ada, services)
         services["api"]["image"] = "api:2"
 
-    ada = _stop_at_web(fast_lab, edit, is_killed=False)
+    ada = stop_at_web(fast_lab, edit, is_killed=False)
     ada.write("schema.sql", "v3")
     ada.commit()
     assert ada.run(UP).code
@@ -402,7 +301,7 @@ def test_the_second_script_does_not_run_after_the_third(fast_lab, hosts, is_lost
 
 
 def test_an_older_command_with_a_secret_does_not_run(fast_lab, hosts):
-    job = {**_PULLED, "command": ["migrate", "-password=${PASSWORD}", "-target=41"]}
+    job = {**PULLED, "command": ["migrate", "-password=${PASSWORD}", "-target=41"]}
     after_job = {"migrate": {"condition": "service_completed_successfully"}}
     services = {"migrate": job, "web": WEB | {"depends_on": after_job}}
     ada = fast_lab.start(services)
@@ -422,10 +321,10 @@ def test_an_older_command_with_a_secret_does_not_run(fast_lab, hosts):
 
 def test_a_newer_script_runs_if_its_commit_is_checked_out(fast_lab, hosts):
     def edit(ada, services):
-        _edit_schema(ada, services)
+        edit_schema(ada, services)
         services["api"]["image"] = "api:2"
 
-    ada = _stop_at_web(fast_lab, edit, is_killed=False)
+    ada = stop_at_web(fast_lab, edit, is_killed=False)
     runs = one_source.watch_migrations(fast_lab)
 
     _lose_swarm(hosts(), ada).follow(through=4)
@@ -440,7 +339,7 @@ def test_a_variable_of_a_killed_update_is_not_mixed_with_older_services(
         services["cache"] = {"image": "redis:8"}
         services["api"]["environment"] = {"CACHE": "redis://cache"}
 
-    ada = _stop_at_web(fast_lab, edit, is_killed=True)
+    ada = stop_at_web(fast_lab, edit, is_killed=True)
     fast_lab.fails = lambda container: "CACHE=redis://cache" in container.get("Env", ())
 
     _lose_swarm(hosts(), ada).follow(through=4)
@@ -449,7 +348,7 @@ def test_a_variable_of_a_killed_update_is_not_mixed_with_older_services(
 
 
 def test_a_rollback_keeps_the_record_of_a_killed_migration(fast_lab, hosts):
-    team = one_source.Team(fast_lab, migrate=dict(_PULLED))
+    team = one_source.Team(fast_lab, migrate=dict(PULLED))
     team.ada.write("schema.sql", "v1")
     team.edit("migrate", volumes=["./schema.sql:/schema.sql:ro"])
     team.release("v1")

@@ -46,14 +46,12 @@ def _make_retry(stack: Stack, request: requests.Request, is_interrupted: bool) -
         # Fixing a failed promotion usually takes a newer release.
         release = promotion.release if is_interrupted else 0
         return stack.hints.promote(promotion.stack, release)
-    options: dict[str, str | bool] = {
-        "APPLICATION": request.application,
-        "KEEP_IMAGES": request.keep_images,
-        "PULL": request.pull,
-        "BUILD": request.build,
-    }
-    given = {name: value for name, value in options.items() if value}
-    return stack.hints.make("up", **given).replace(" --application ", " ")
+    return stack.hints.up(
+        APPLICATION=request.application,
+        KEEP_IMAGES=request.keep_images,
+        PULL=request.pull,
+        BUILD=request.build,
+    )
 
 
 def _suggest_alternatives(stack: Stack, report: pulumi_cli.Report) -> None:

@@ -251,10 +251,9 @@ class _Content(kit.ResourceType, abc.ABC):
 
 def _add_hash(inputs: Plain) -> Any:
     """Return the object's name with a content hash, or `UNKNOWN` if the content is unknown."""
-    content = {key: inputs.get(key) for key in ("name", "data", "templating", "driver")}
-    if kit.contains_unknown(content):
+    if kit.contains_unknown([inputs.get(key) for key in names.CONTENT_KEYS]):
         return kit.UNKNOWN
-    return names.add_hash(inputs["name"], content)
+    return names.name_content(inputs)
 
 
 class Config(_Content):
