@@ -150,6 +150,8 @@ class Promotion:
     """The values of the setting `imageDigests` that are older than this promotion."""
     is_complete: bool = False
     """Whether every service was deployed successfully."""
+    has_failed_build: bool = False
+    """Whether it is incomplete because of an `up --build` that was to end it."""
     is_detached: bool = False
     """Whether the other stack has another passphrase, so that updates cannot read it."""
     applications: Origins = dataclasses.field(default_factory=dict)
@@ -234,11 +236,18 @@ class Record:
                 return release
         return None
 
-    def suggest_deployment(self, commands: hints.Hints) -> str:
-        """Return the command that deploys a complete release after a failure."""
-        if self.promotion and not self.promotion.is_complete:
-            return commands.promote(self.promotion.stack)
-        return commands.make("up")
+    def suggest_deployment(
+        self, commands: hints.Hints, release: int = 0, application: str = ""
+    ) -> str:
+        """Return the command that deploys a complete release after a failure.
+
+        `release` applies only to a promotion, and `application` only to an ordinary `up`.
+        """
+        if not self.promotion or self.promotion.is_complete:
+            return commands.up(APPLICATION=application)
+        if self.promotion.has_failed_build:
+            return commands.up(BUILD=True)
+        return commands.promote(self.promotion.stack, release)
 
     def suggest_rerun(self, commands: hints.Hints, job: Service) -> str:
         """Return the command that runs the released version of a one-off job; empty if none."""

@@ -1,6 +1,7 @@
 """Compares a job's commands, variables and configs with those that it has last run with."""
 
 import dataclasses
+from collections.abc import Mapping
 
 import pulumi
 
@@ -62,7 +63,7 @@ def _read_deployed(deployed: Service, recorded: versions.Version) -> versions.Ve
     """Return the version of a spec in the previous state.
 
     Pulumi hides a config that an unfinished update has replaced. Its name then shows whether it
-    is the recorded config. If the record omits that config's content, it is assumed to be.
+    is the recorded config. If the record omits that secret content, it is assumed to be.
     """
     states = last_update.list_states(sdk.Config.token)
     configs = {state.get("configId", ""): state for state in states}
@@ -71,10 +72,11 @@ def _read_deployed(deployed: Service, recorded: versions.Version) -> versions.Ve
             if mount["ConfigName"] in (content["name"], names.name_content(content)):
                 configs.setdefault(mount["ConfigID"], content)
     version = versions.make_version(deployed.source, configs, ())
-    # The values of neither version have such a config.
-    unknown = {
-        part: recorded.hashes[part]
-        for part in version.list_changed_values(recorded)
-        if not (version.can_restore(part) or recorded.can_restore(part))
-    }
-    return dataclasses.replace(version, hashes={**version.hashes, **unknown})
+    hashes = dict(version.hashes)
+    declared = tuple(state.get("name", "") for state in states)
+    for part, value in versions.split(deployed.source, configs).items():
+        # A config without content has a name instead. An external config is not declared.
+        name = value.get("name", "") if isinstance(value, Mapping) else ""
+        if name and name.startswith(declared) and not recorded.can_restore(part):
+            hashes[part] = recorded.hashes[part]
+    return dataclasses.replace(version, hashes=hashes)

@@ -71,16 +71,16 @@ def _report(
 
 
 def _advise(update: release_record.Update) -> str:
-    """Return a sentence on how to run a suspended job."""
-    commands = env_values.make_hints()
-    promotion = update.record.promotion
-    if promotion and not promotion.is_complete:
-        command = commands.promote(promotion.stack, promotion.release)
-        step = f"promote a release that matches the current data, as in '{command}'"
-    else:
-        command = commands.up(APPLICATION=update.request.application)
-        step = f"check out a commit that matches the current data, and run '{command}'"
-    return f"To run the job, {step}."
+    """Return the sentences on how to run a suspended job."""
+    stored = update.record
+    release = stored.promotion.release if stored.promotion else 0
+    command = stored.suggest_deployment(
+        env_values.make_hints(), release, update.request.application
+    )
+    return (
+        f"To run the job, run '{command}'. First check that the version that this "
+        "command deploys is not older than your data."
+    )
 
 
 def _refuse_waiting(

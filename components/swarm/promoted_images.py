@@ -45,7 +45,7 @@ def choose(
         pulumi.warn(
             "The last promotion or 'up --build' did not finish, so services keep their "
             "running images. To deploy a complete release, run "
-            f"'{commands.promote(promotion.stack, promotion.release)}'."
+            f"'{update.record.suggest_deployment(commands, promotion.release)}'."
         )
     if update.request.pull and promotion.pulled:
         pulumi.warn(

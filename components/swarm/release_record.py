@@ -345,7 +345,9 @@ class ReleaseRecord(pulumi.ComponentResource):
         stored.failed = sorted([*failed, *self._list_skipped(stored.failed)])
         stored.released_alone = ""
         if promotion := self._update.ended_promotion:
-            stored.promotion = dataclasses.replace(promotion, is_complete=False)
+            stored.promotion = dataclasses.replace(
+                promotion, is_complete=False, has_failed_build=True
+            )
         # `platform` must describe every image that a later update may reuse.
         if stored.platform in ("", self._platform):
             stored.platform = self._platform

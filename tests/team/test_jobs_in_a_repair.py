@@ -16,6 +16,7 @@ from tests.team.migrations import (
     release,
     stop_at_web,
 )
+from tests.team.model import kills
 
 _ADVICE = rf"{WARNING}.* 'azure-swarm (.*)'"
 _AFTER_JOB = {"migrate": {"condition": "service_completed_successfully"}}
@@ -115,6 +116,37 @@ def test_another_failure_does_not_hide_the_script_of_a_killed_update(
     assert runs == []
 
 
+def test_a_repair_skips_the_older_external_config_after_a_killed_update(fast_lab):
+    async def create_configs():
+        machines = fast_lab.machines["dev"]
+        engine = await machines.engine(next(iter(machines.all)))
+        for name in ("v1", "v2"):
+            body = {"Name": name, "Data": "eA==", "Labels": {}}
+            await engine.request("POST", "/configs/create", body=body)
+
+    def compose(name):
+        job = PULLED | {"configs": [{"source": "script", "target": "/schema.sql"}]}
+        services = {"migrate": job, "web": WEB | {"depends_on": _AFTER_JOB}}
+        ada.compose(services, configs={"script": {"external": True, "name": name}})
+
+    ada = fast_lab.start({"web": WEB})
+    ada.release("v0")
+    fast_lab.wait_for(create_configs())
+    compose("v1")
+    ada.release("v1")
+    assert WARNING not in ada.must(test_jobs.KEEP_IMAGES).text
+    compose("v2")
+    ada.code("v2")
+    with kills.Kill(lambda: fast_lab.running()["web"] == "v2"):
+        ada.run(UP)
+    ada.pulumi(test_jobs.CANCEL)
+    compose("v1")
+    runs = one_source.watch_migrations(fast_lab)
+
+    assert WARNING in ada.must(test_jobs.KEEP_IMAGES).text
+    assert runs == []
+
+
 def test_a_repeated_repair_accepts_equal_values_with_a_secret(fast_lab):
     def compose(host, **others):
         job = {"environment": {"URL": f"${{PASSWORD}}@{host}"}, "configs": ["login"]}
@@ -150,6 +182,22 @@ def test_the_advice_after_a_failed_promotion_names_its_release(fast_lab):
 
     team.ada.must(f"{re.search(_ADVICE, repair.text)[1]} --yes", cloud=None)
 
+    assert (team.migrations, team.serving("prod")) == (["v2"], {"v2"})
+
+
+def test_the_advice_after_a_failed_build_does_not_promote_an_older_release(fast_lab):
+    team = one_source.Team(fast_lab, stacks=one_source.STACKS)
+    team.promote("v1")
+    team.commit("v2")
+    team.fail_migration("v2")
+    assert team.ada.run("up --build -s prod --yes").code
+    team.fail_migration("")
+    repair = team.ada.must(f"{test_jobs.KEEP_IMAGES} -s prod")
+    team.migrations.clear()
+
+    team.ada.must(f"{re.search(_ADVICE, repair.text)[1]} --yes", cloud=None)
+
+    assert "azure-swarm promote" not in repair.text
     assert (team.migrations, team.serving("prod")) == (["v2"], {"v2"})
 
 
