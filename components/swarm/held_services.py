@@ -192,7 +192,7 @@ def report(
         state = f"has a source that is rolled back, and gets the code of release {hold.release}"
     end = "its source changes"
     if hold.is_retriable:
-        end = "the next promotion"
+        end = "the failed update is repeated"
     elif not decision.wanted.source and not update.keeps_images:
         end = "you lift the rollback"
     text = f"Service '{name}' {state} until {end}. {_advise(stored, name, hold)}"

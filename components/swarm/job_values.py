@@ -73,10 +73,11 @@ def _read_deployed(deployed: Service, recorded: versions.Version) -> versions.Ve
                 configs.setdefault(mount["ConfigID"], content)
     version = versions.make_version(deployed.source, configs, ())
     hashes = dict(version.hashes)
-    declared = tuple(state.get("name", "") for state in states)
+    declared = {state.get("name") for state in states}
     for part, value in versions.split(deployed.source, configs).items():
         # A config without content has a name instead. An external config is not declared.
         name = value.get("name", "") if isinstance(value, Mapping) else ""
-        if name and name.startswith(declared) and not recorded.can_restore(part):
+        is_replaced = bool(declared & {name, name.rpartition("-")[0]})
+        if is_replaced and not recorded.can_restore(part):
             hashes[part] = recorded.hashes[part]
     return dataclasses.replace(version, hashes=hashes)

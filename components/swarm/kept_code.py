@@ -54,7 +54,9 @@ def keep_ports(
 
     commands = env_values.make_hints()
     promotion = update.record.promotion
-    command = commands.promote(promotion.stack) if promotion else commands.make("up")
+    command = update.record.suggest_deployment(commands)
+    if promotion and promotion.is_complete:
+        command = commands.promote(promotion.stack)
     pulumi.warn(
         f"Service '{service.name}' keeps its backend port, because its code may be older "
         f"than its compose file. The port changes when '{command}' deploys the matching code."

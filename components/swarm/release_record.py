@@ -56,7 +56,7 @@ class Update:
     record: record.Record
     request: requests.Request = dataclasses.field(default_factory=requests.Request)
     ended_promotion: _Promotion | None = None
-    """The promotion that `up --build` ends if it succeeds."""
+    """The promotion that `up --build` ends if it succeeds. The command has marked it incomplete."""
     services: dict[str, DeclaredService] = dataclasses.field(default_factory=dict)
     configs: list[sdk.Config] = dataclasses.field(default_factory=list)
     config_inputs: dict[str, Any] = dataclasses.field(default_factory=dict)
@@ -344,10 +344,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         failed = self._update.services.keys() - deployed.keys()
         stored.failed = sorted([*failed, *self._list_skipped(stored.failed)])
         stored.released_alone = ""
-        if promotion := self._update.ended_promotion:
-            stored.promotion = dataclasses.replace(
-                promotion, is_complete=False, has_failed_build=True
-            )
+        stored.promotion = self._update.ended_promotion or stored.promotion
         # `platform` must describe every image that a later update may reuse.
         if stored.platform in ("", self._platform):
             stored.platform = self._platform

@@ -353,7 +353,7 @@ class ServiceImages:
         )
         if is_unfinished and is_new and stored.services:
             raise inputs.ComponentError(
-                f"Service '{name}' has no running image to keep, because its promotion did "
+                f"Service '{name}' has no running image to keep, because its deployment did "
                 f"not finish. Run '{stored.suggest_deployment(env_values.make_hints())}', "
                 "or deploy from a commit that does not have this service."
             )

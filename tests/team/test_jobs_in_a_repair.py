@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from tests.team import one_source, test_jobs, test_one_application
+from tests.team import one_source, test_jobs, test_one_application, test_routes
 from tests.team.data_story import UP
 from tests.team.lab import WEB
 from tests.team.migrations import (
@@ -19,6 +19,7 @@ from tests.team.migrations import (
 from tests.team.model import kills
 
 _ADVICE = rf"{WARNING}.* 'azure-swarm (.*)'"
+_BUILD = "up --build -s prod --yes"
 _AFTER_JOB = {"migrate": {"condition": "service_completed_successfully"}}
 _TWO_CLUSTERS = """
 from azure_swarm import AccessOptions, Cluster
@@ -121,13 +122,16 @@ def test_a_repair_skips_the_older_external_config_after_a_killed_update(fast_lab
         machines = fast_lab.machines["dev"]
         engine = await machines.engine(next(iter(machines.all)))
         for name in ("v1", "v2"):
-            body = {"Name": name, "Data": "eA==", "Labels": {}}
+            body = {"Name": f"notes_db_{name}", "Data": "eA==", "Labels": {}}
             await engine.request("POST", "/configs/create", body=body)
 
     def compose(name):
         job = PULLED | {"configs": [{"source": "script", "target": "/schema.sql"}]}
         services = {"migrate": job, "web": WEB | {"depends_on": _AFTER_JOB}}
-        ada.compose(services, configs={"script": {"external": True, "name": name}})
+        # Its name starts with that of a declared config.
+        script = {"external": True, "name": f"notes_db_{name}"}
+        services["web"]["configs"] = ["db"]
+        ada.compose(services, configs={"script": script, "db": {"content": "x"}})
 
     ada = fast_lab.start({"web": WEB})
     ada.release("v0")
@@ -190,7 +194,7 @@ def test_the_advice_after_a_failed_build_does_not_promote_an_older_release(fast_
     team.promote("v1")
     team.commit("v2")
     team.fail_migration("v2")
-    assert team.ada.run("up --build -s prod --yes").code
+    assert team.ada.run(_BUILD).code
     team.fail_migration("")
     repair = team.ada.must(f"{test_jobs.KEEP_IMAGES} -s prod")
     team.migrations.clear()
@@ -199,6 +203,50 @@ def test_the_advice_after_a_failed_build_does_not_promote_an_older_release(fast_
 
     assert "azure-swarm promote" not in repair.text
     assert (team.migrations, team.serving("prod")) == (["v2"], {"v2"})
+
+
+def test_the_advice_after_a_killed_build_does_not_deploy_the_older_release(fast_lab):
+    team = one_source.Team(fast_lab, stacks=one_source.STACKS)
+    team.promote("v1")
+    team.commit("v2")
+    team.migrations.clear()
+    with kills.Kill(lambda: fast_lab.running("prod")["web"] == "v2") as kill:
+        team.ada.run(_BUILD)
+    assert kill.has_happened
+    team.ada.pulumi("cancel -s prod --yes")
+
+    team.follow(team.ada.must(f"{test_jobs.KEEP_IMAGES} -s prod"), "up")
+
+    assert (team.migrations, team.serving("prod")) == (["v2"], {"v2"})
+
+
+def test_a_declined_or_refused_build_leaves_the_promotion_complete(fast_lab):
+    team = one_source.Team(fast_lab, stacks=one_source.STACKS)
+    team.promote("v1")
+    team.commit("v2")
+    assert team.ada.run("up --build -s prod", answer="no").code
+    team.edit("worker", depends_on=["typo"])
+    assert team.ada.run(_BUILD).code
+    team.edit("worker", depends_on=[])
+
+    assert "did not finish" not in team.ada.must("up -s prod --yes").text
+    assert team.serving("prod") == {"v1"}
+
+
+def test_the_warning_of_a_kept_port_advises_the_failed_build(fast_lab):
+    web = test_routes.site("web") | {"build": ".", "depends_on": _AFTER_JOB}
+    team = one_source.Team(fast_lab, stacks=one_source.STACKS, web=web)
+    for stack in one_source.STACKS:
+        team.ada.set(stack, sites="true", publicPorts=[80, 443])
+    team.promote("v1")
+    team.edit("web", labels=test_routes.site("web", 8000)["labels"])
+    team.commit("v2")
+    team.fail_migration("v2")
+    assert team.ada.run(_BUILD).code
+
+    repair = team.ada.must(f"{test_jobs.KEEP_IMAGES} -s prod")
+
+    assert "The port changes when 'azure-swarm up --build" in repair.text
 
 
 def test_the_advice_for_one_application_deploys_no_other_application(lab):

@@ -165,7 +165,7 @@ def _describe_result(
         for name in plan.steps.keys() & stored.holds.keys()
     ):
         retry = stored.suggest_deployment(stack.hints)
-        return f"To retry the failed promotion, run '{retry}'."
+        return f"To retry the failed update, run '{retry}'."
     if plan.steps:
         return "Each service stays rolled back until its source changes."
     result = (

@@ -2,6 +2,7 @@
 
 import time
 
+from azure_swarm import operate
 from azure_swarm.cli.commands import rotate_keys, ssh_config
 from azure_swarm.operate import connections, terminal
 from azure_swarm.operate.azure import operator_role
@@ -15,6 +16,7 @@ from azure_swarm.operate.deployment import (
     updates,
 )
 from azure_swarm.operate.display import runners
+from azure_swarm.operate.releases import records
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import requests
 
@@ -62,6 +64,10 @@ def deploy(
 
     with request.publish():
         options = targets.list_options(stack, request)
+        if request.build and records.is_promoted(stack):
+            if code := _start_build(stack, runner, ask=ask):
+                return outcomes.Outcome(code)
+            ask, is_previewed = False, True
         if is_previewed:
             options = [*options, "--skip-preview"]
         report = updates.run(stack, runner, options, ask=ask and stack.cloud.is_real)
@@ -75,6 +81,18 @@ def deploy(
     ssh_config.update(stack)
     with connections.share():
         return outcomes.show_success(stack, runner, report, before, started)
+
+
+def _start_build(stack: Stack, runner: runners.Runner, *, ask: bool) -> int:
+    """Preview and confirm the end of a promotion, record its start, and return an exit code."""
+    seen = stack.whole_export
+    if code := runner.preview():
+        return code
+    if ask and not stack.cloud.confirm(f"Change stack {stack.name}?"):
+        raise operate.ToolError(f"The change to stack {stack.name} was declined.")
+    stack.require_unchanged(seen)
+    records.save_build_start(stack)
+    return 0
 
 
 def _prepare(stack: Stack) -> int:

@@ -59,6 +59,23 @@ def import_missing(stack: Stack) -> None:
                 store(view, read(view, surveys.take(view)))
 
 
+def is_promoted(stack: Stack) -> bool:
+    """True if a cluster of the stack takes its images from a promotion."""
+    views = stack.list_clusters()
+    return any(release_state.read_record(view.export).promotion for view in views)
+
+
+def save_build_start(stack: Stack) -> None:
+    """Record `up --build` as unfinished, so that a kill does not bring the promoted images back."""
+    for view in stack.list_clusters():
+        stored = release_state.read_record(view.export)
+        if stored.promotion:
+            stored.promotion = dataclasses.replace(
+                stored.promotion, is_complete=False, has_failed_build=True
+            )
+            store(view, stored)
+
+
 def save_interrupted(stack: Stack, services: Collection[str]) -> None:
     """Record that a killed update may have run a newer version of these services."""
     for view in stack.list_clusters():
