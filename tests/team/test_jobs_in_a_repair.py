@@ -233,6 +233,17 @@ def test_a_declined_or_refused_build_leaves_the_promotion_complete(fast_lab):
     assert team.serving("prod") == {"v1"}
 
 
+def test_pulumis_own_variable_approves_a_verbose_build(fast_lab):
+    team = one_source.Team(fast_lab, stacks=one_source.STACKS)
+    team.promote("v1")
+    team.commit("v2")
+    team.ada.variables["PULUMI_OPTION_YES"] = "true"
+
+    team.ada.must("up --build --verbose -s prod")
+
+    assert team.serving("prod") == {"v2"}
+
+
 def test_the_warning_of_a_kept_port_advises_the_failed_build(fast_lab):
     web = test_routes.site("web") | {"build": ".", "depends_on": _AFTER_JOB}
     team = one_source.Team(fast_lab, stacks=one_source.STACKS, web=web)

@@ -1,5 +1,6 @@
 """Create or update the stack, and show its status."""
 
+import os
 import time
 
 from azure_swarm import operate
@@ -88,6 +89,9 @@ def _start_build(stack: Stack, runner: runners.Runner, *, ask: bool) -> int:
     seen = stack.whole_export
     if code := runner.preview():
         return code
+    if isinstance(runner, runners.Verbose):
+        # This question replaces Pulumi's own, which the variable answers.
+        ask &= os.environ.get("PULUMI_OPTION_YES") not in ("true", "1")
     if ask and not stack.cloud.confirm(f"Change stack {stack.name}?"):
         raise operate.ToolError(f"The change to stack {stack.name} was declined.")
     stack.require_unchanged(seen)
