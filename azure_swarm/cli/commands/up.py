@@ -68,7 +68,8 @@ def deploy(
         if request.build and records.is_promoted(stack):
             if code := _start_build(stack, runner, ask=ask):
                 return outcomes.Outcome(code)
-            ask, is_previewed = False, True
+            ask = False
+            is_previewed = True
         if is_previewed:
             options = [*options, "--skip-preview"]
         report = updates.run(stack, runner, options, ask=ask and stack.cloud.is_real)
