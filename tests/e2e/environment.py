@@ -252,6 +252,14 @@ class Environment:
             "service", "ps", service, "--no-trunc", "--filter", "desired-state=running"
         )
 
+    def list_task_ids(self) -> list[str]:
+        """List the IDs of the running tasks of all services."""
+        return sorted(
+            task["ID"]
+            for service in self.swarm("service", "ls")
+            for task in self.tasks(service["Name"])
+        )
+
     def count_orders(self, method: str = "GET", path: str = "shop/customer") -> int:
         """Send a request to the shop's API, and return how many orders the store has in
         its volume.

@@ -30,14 +30,7 @@ def test_an_interrupted_rotation_of_the_registrys_passwords_continues_and_restar
         )
         return [sorted(token.facts["passwords"]) for token in tokens]
 
-    def list_tasks():
-        return sorted(
-            task["ID"]
-            for service in dev.swarm("service", "ls")
-            for task in dev.tasks(service["Name"])
-        )
-
-    before = list_tasks()
+    before = dev.list_task_ids()
     dev.configure(registryRotation="2027-01")
     with dev.running_up():
         waiting.wait_for(
@@ -49,7 +42,7 @@ def test_an_interrupted_rotation_of_the_registrys_passwords_continues_and_restar
     dev.make("up")
 
     assert list_passwords() == [["password2"], ["password2"]]
-    assert list_tasks() == before
+    assert dev.list_task_ids() == before
     dev.make("refresh")
     dev.up("--expect-no-changes")
 

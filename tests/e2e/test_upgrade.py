@@ -26,7 +26,7 @@ class Laptop:
     """
 
     def __init__(self, release, folder):
-        self._release = release
+        self.release = release
         self._files = folder / "checkout"
         self._examples = folder / "examples"
         releases.unpack_files(release, folder / "release")
@@ -89,13 +89,24 @@ def update(env):
     return tally.list_lost_beside_store()
 
 
+def observe_kept(laptop):
+    """Return what an upgrade must not change. For earlier releases, check only the hosts."""
+    env = laptop.env
+    kept = {"hosts": env.containers()}
+    if laptop.release == releases.LATEST:
+        kept["tasks"] = env.list_task_ids()
+        kept["history"] = env.make_json("releases")
+    assert all(kept.values())
+    return kept
+
+
 def test_this_program_takes_over_with_all_data(laptop):
-    hosts = laptop.env.containers()
+    before = observe_kept(laptop)
     laptop.check_out(release=False)
 
     assert update(laptop.env) == []
 
-    assert laptop.env.containers() == hosts
+    assert observe_kept(laptop) == before
     assert laptop.env.changes() == {}
 
 
