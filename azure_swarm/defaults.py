@@ -9,7 +9,7 @@ import dataclasses
 SETTING = "defaultsVersion"
 OLDEST = 1
 """The version of a project that does not have the setting."""
-LATEST = 2
+LATEST = 3
 
 
 @dataclasses.dataclass(frozen=True)
@@ -82,3 +82,13 @@ class Defaults:
     def shows_summary(self) -> bool:
         """True if `up`, `preview` and `promote` show a summary instead of Pulumi's output."""
         return self.version >= 2
+
+    @property
+    def speeds_up_rollouts(self) -> bool:
+        """True if a web service probes starting tasks every second, and updates several at once."""
+        return self.version >= 3
+
+    @property
+    def watches_workers(self) -> bool:
+        """True if a release fails when a changed service crashes soon after its start."""
+        return self.version >= 3
