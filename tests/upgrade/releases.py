@@ -10,10 +10,12 @@ from typing import Any
 import pytest
 
 FOLDER = pathlib.Path(__file__).parent / "releases"
-LATEST = "b2562df"
+LATEST = "edb76f0"
 """The newest release, which CI also upgrades on real hosts."""
-IN_CI = ("3997c0c", LATEST)
+IN_CI = ("b2562df", LATEST)
 """Most tests of the other releases have the mark `long`."""
+BY_FORMAT = ("3997c0c", LATEST)
+"""The last release of each storage format of the release history. CI updates a stack of each."""
 # No scanner shall take the keys, which were made for the tests alone, for somebody's.
 _MARKS = (("PRIVATE KEY-----", "THROW-AWAY KEY-----"),)
 

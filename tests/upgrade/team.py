@@ -2,6 +2,9 @@
 
 The stack test has released v1 to v4, and is rolled back to v3. The stack prod got v1 and v2
 by promotion. Each stack stores its own env files, and has rows in two image volumes.
+
+Since 0.4.0, `web` has five replicas, a published port and a health check, whose interval v4
+has changed in test. `worker` has neither a health check nor its own `monitor`.
 """
 
 import json
@@ -21,12 +24,15 @@ STACKS = ("test", "prod")
 _DATABASE = "example.org/store:1"
 _SERVICES = {
     "web": {
-        **WEB,
+        "build": "web",
+        "ports": ["80:8080"],
+        "healthcheck": {"test": ["CMD", "check"], "interval": "${INTERVAL:-20s}"},
+        "deploy": {**FAST, "replicas": 5},
         "env_file": "web.env",
         "environment": {"TOKEN": "${TOKEN}"},
         "depends_on": {"migrate": {"condition": "service_completed_successfully"}},
     },
-    "worker": WEB,
+    "worker": {"build": "web"},
     "migrate": {"build": "web", "deploy": {"mode": "replicated-job"}},
     "files": {**WEB, "build": "files"},
     "db": {"image": _DATABASE, "deploy": FAST},
@@ -87,8 +93,9 @@ def _play_history(lab):
     for version in ("v1", "v2"):
         ada.release(version, "test")
         ada.must("promote --from test -s prod --yes")
-    for version in ("v3", "v4"):
-        ada.release(version, "test")
+    ada.release("v3", "test")
+    ada.set("test", variables={"INTERVAL": "10s"})
+    ada.release("v4", "test")
     ada.must("rollback -s test --yes")
     assert ada.git("status", "--short") == ""
     return ada

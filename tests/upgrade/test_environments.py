@@ -8,15 +8,15 @@ import pytest
 from tests.upgrade import losses, project, releases
 
 
-def list_environments(stacks=(), *, in_ci):
+def list_environments(stacks=(), *, in_ci, of_releases=releases.IN_CI):
     """List the environments of all releases with these stacks, by default with any stack.
 
-    All cases are long, except for the stacks `in_ci` of the latest releases.
+    All cases are long, except for the stacks `in_ci` of the releases `of_releases`.
     """
     listed = []
     for name in releases.list_environments():
         release, _, stack = name.partition("/")
-        is_in_ci = release in releases.IN_CI and stack in in_ci
+        is_in_ci = release in of_releases and stack in in_ci
         if not stacks or stack in stacks:
             listed.append(
                 pytest.param(name, marks=() if is_in_ci else pytest.mark.long)
@@ -26,7 +26,9 @@ def list_environments(stacks=(), *, in_ci):
 
 ENVIRONMENTS = list_environments(in_ci=("prod", "private", "bastion", "existing-hosts"))
 # An update takes longer than a preview. Together, these have most kinds of resources.
-UPDATED = list_environments(("dev", "private"), in_ci=("dev",))
+UPDATED = list_environments(
+    ("dev", "private"), in_ci=("dev",), of_releases=releases.BY_FORMAT
+)
 # Other tests create environments with the repository's own settings.
 CREATED = list_environments(("bastion", "private", "uat"), in_ci=("uat",))
 

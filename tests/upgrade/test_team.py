@@ -9,12 +9,16 @@ from tests.team import notes
 from tests.team.lab import Lab
 from tests.upgrade import releases, team
 
-RELEASES = [
-    release
-    for release in releases.list_releases()
-    if (releases.FOLDER / release / team.ARCHIVE).exists()
-]
 VOLUMES = {"notes_db": "notes_db.data", "notes_files": "notes_files.uploads"}
+
+
+def list_cases(in_ci):
+    """List the releases that have a recorded history. All but `in_ci` are long."""
+    return [
+        case
+        for case in releases.list_cases(in_ci)
+        if (releases.FOLDER / case.values[0] / team.ARCHIVE).exists()
+    ]
 
 
 @pytest.fixture
@@ -23,7 +27,7 @@ def lab(tmp_path):
         yield opened
 
 
-@pytest.fixture(params=RELEASES)
+@pytest.fixture(params=list_cases(releases.IN_CI))
 def bob(request, lab):
     """A new clone at v4, which runs today's program."""
     return team.restore(request.param, lab)
@@ -42,7 +46,7 @@ def get_variables(lab, stack):
 
 
 def test_the_latest_release_has_a_recorded_history():
-    assert releases.LATEST in RELEASES
+    assert (releases.FOLDER / releases.LATEST / team.ARCHIVE).exists()
 
 
 @pytest.mark.parametrize(
@@ -63,6 +67,7 @@ def test_plain_pulumi_restarts_nothing_and_keeps_the_history(
     assert get_variables(lab, stack) == [f"NAME={stack}", f"TOKEN=of-{stack}"]
 
 
+@pytest.mark.parametrize("bob", list_cases([releases.LATEST]), indirect=True)
 def test_the_next_release_reaches_prod_with_its_data_and_can_be_rolled_back(lab, bob):
     volumes = lab.machines["prod"].volumes
     rows = {service: volumes.read_disk(name) for service, name in VOLUMES.items()}
