@@ -30,6 +30,7 @@ from azure_swarm.components.swarm import (
     swarm_cluster,
     upgrades,
     volume_names,
+    worker_watch,
 )
 from azure_swarm.compose import data_folders, env_sources
 from azure_swarm.engine_api import ApiObject, Service, comparison, disk, one_off_jobs
@@ -609,6 +610,9 @@ class ComposeStack(pulumi.ComponentResource):
             "recorded_image": self._images.find_recorded(service),
             "disk_id": self._cluster.disk_id if disk.follows(spec) else None,
             "snapshot_disk_id": self._cluster.snapshot_disk_id,
+            "watch_seconds": worker_watch.find_seconds(
+                self._args["model"], service, self._cluster.defaults
+            ),
             "shared_with": storage.list_sharers(self._args["model"], spec),
         }
         nodes = self._cluster.list_needed(spec)

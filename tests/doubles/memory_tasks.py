@@ -2,12 +2,14 @@
 
 tests/sandbox/test_contract.py holds it to a real engine. An image whose name contains
 "broken" fails at every start, one with "missing" is rejected, and a command `exit N`
-ends at once. Other containers run, but those of a job only if their command is `sleep N`.
+ends at once. With `sleep S; exit N`, it ends after S seconds.
+Other containers run, but those of a job only if their command is `sleep N`.
 """
 
 import asyncio
 import copy
 import math
+import re
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
@@ -50,9 +52,10 @@ class Orchestrator:
     def __init__(self, objects: "memory_services.Objects") -> None:
         self._objects = objects
         # What the API does not show: the endpoint and the account of a new task, and
-        # when it started to stop or ended.
+        # when it started, started to stop or ended.
         self._endpoints: dict[str, Any] = {}
         self._accounts: dict[str, Any] = {}
+        self._started: dict[str, float] = {}
         self._stopping: dict[str, float] = {}
         self._ended: dict[str, float] = {}
         # Services that were written since the last step, and when a task of an update last changed.
@@ -181,8 +184,19 @@ class Orchestrator:
                 **_start(task, fault),
                 "Timestamp": virtual_time.format_time(ahead),
             }
+        elif task["Status"]["State"] == "running":
+            self._end_if_due(task, ahead)
         if task["Status"]["State"] in _ENDED:
             self._ended[task["ID"]] = _now()
+
+    def _end_if_due(self, task: Task, ahead: float) -> None:
+        """End a task whose command is `sleep S; exit N`, once it has run for S seconds."""
+        command = (task["Spec"]["ContainerSpec"].get("Command") or [""])[-1]
+        if match := re.fullmatch(r"sleep (\d+); exit (\d+)", command):
+            since = self._started.setdefault(task["ID"], _now())
+            if _now() - since >= int(match[1]):
+                timestamp = virtual_time.format_time(ahead)
+                task["Status"] = {**_exit(int(match[2])), "Timestamp": timestamp}
 
     def _can_execute(self, task: Task) -> bool:
         """True if the task's image has a program for the processor of its node."""
@@ -696,6 +710,12 @@ def _now() -> float:
     return asyncio.get_running_loop().time()
 
 
+def _exit(code: int) -> dict[str, Any]:
+    if code:
+        return {"State": "failed", "Err": f"task: non-zero exit ({code})"}
+    return {"State": "complete"}
+
+
 def _start(task: Task, fault: str) -> dict[str, Any]:
     container = task["Spec"]["ContainerSpec"]
     image = container["Image"]
@@ -707,7 +727,7 @@ def _start(task: Task, fault: str) -> dict[str, Any]:
     if "broken" in image or fault == "broken":
         code = 1
     if code:
-        return {"State": "failed", "Err": f"task: non-zero exit ({code})"}
+        return _exit(code)
     is_short_job = task["DesiredState"] == "complete" and not sleeps
     ends = command.startswith("exit") or is_short_job
     return {"State": "complete" if ends else "running"}

@@ -243,6 +243,8 @@ class Rollback:
             **live,
             "spec": self._restore(live["spec"], step),
             "registryAuth": login,
+            # An earlier release is known to load.
+            "watchSeconds": 0,
         }
         # The inputs that an older version recorded do not name the disk.
         if place := state.find_disk(self._stack.export):

@@ -58,7 +58,9 @@ class Provider(base.Provider):
     token = "swarm"
     secret_inputs = ["operator_private_key"]
 
-    def __init__(self, name: str, args: ProviderArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ProviderArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -85,7 +87,12 @@ class SshAuthority(base.Resource):
     operator_private_key: pulumi.Output[str]
     """The operator's private key, in OpenSSH format."""
 
-    def __init__(self, name: str, args: SshAuthorityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: SshAuthorityArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -114,7 +121,12 @@ class HostIdentity(base.Resource):
     certificate: pulumi.Output[str]
     """The host's certificate, in OpenSSH format."""
 
-    def __init__(self, name: str, args: HostIdentityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: HostIdentityArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -136,7 +148,12 @@ class RandomToken(base.Resource):
     hash: pulumi.Output[str]
     """The token's bcrypt hash, for use in htpasswd files."""
 
-    def __init__(self, name: str, args: RandomTokenArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: RandomTokenArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -158,7 +175,12 @@ class FixedOutput(base.Resource):
     value: pulumi.Output[str]
     """The last known value of `output`."""
 
-    def __init__(self, name: str, args: FixedOutputArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: FixedOutputArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -190,7 +212,12 @@ class RegistryPassword(base.Resource):
     creation_time: pulumi.Output[str]
     """The time when Azure created the password, which distinguishes it from a later password in the same slot."""
 
-    def __init__(self, name: str, args: RegistryPasswordArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: RegistryPasswordArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -225,7 +252,9 @@ class ImageCopy(base.Resource):
     source_digest: pulumi.Output[str]
     """The digest of the source."""
 
-    def __init__(self, name: str, args: ImageCopyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ImageCopyArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -250,7 +279,12 @@ class ServerCertificate(base.Resource):
     private_key: pulumi.Output[str]
     """The server's private key."""
 
-    def __init__(self, name: str, args: ServerCertificateArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: ServerCertificateArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -294,7 +328,9 @@ class HostReady(base.Resource):
     memory_bytes: pulumi.Output[int]
     """The host's total memory in bytes."""
 
-    def __init__(self, name: str, args: HostReadyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: HostReadyArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -329,7 +365,12 @@ class HostSoftware(base.Resource):
     token = "swarm:index:HostSoftware"
     secret_inputs = ["config"]
 
-    def __init__(self, name: str, args: HostSoftwareArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: HostSoftwareArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -351,7 +392,9 @@ class HostText(base.Resource):
     token = "swarm:index:HostText"
     secret_inputs = ["text"]
 
-    def __init__(self, name: str, args: HostTextArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: HostTextArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -370,7 +413,12 @@ class HostOperators(base.Resource):
 
     token = "swarm:index:HostOperators"
 
-    def __init__(self, name: str, args: HostOperatorsArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: HostOperatorsArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -407,7 +455,12 @@ class AttachedDisk(base.Resource):
     added_at: pulumi.Output[Mapping[str, Any]]
     """The time at which an update added each volume. Older backups do not contain it."""
 
-    def __init__(self, name: str, args: AttachedDiskArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: AttachedDiskArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -435,7 +488,12 @@ class BackupSchedule(base.Resource):
     lost_disk: pulumi.Output[bool]
     """Whether a refresh has found the disk deleted, and with it a role of the vault."""
 
-    def __init__(self, name: str, args: BackupScheduleArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: BackupScheduleArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -463,7 +521,9 @@ class Container(base.Resource):
     container_id: pulumi.Output[str]
     """The container's id."""
 
-    def __init__(self, name: str, args: ContainerArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ContainerArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -513,7 +573,9 @@ class Swarm(base.Resource):
     unlock_key: pulumi.Output[str]
     """The key that unlocks managers after a restart, or empty if `autolock` is disabled."""
 
-    def __init__(self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -550,7 +612,9 @@ class SwarmNode(base.Resource):
     address: pulumi.Output[str]
     """The node's IP address in the subnet."""
 
-    def __init__(self, name: str, args: SwarmNodeArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: SwarmNodeArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -578,7 +642,9 @@ class Network(base.Resource):
     replaced: pulumi.Output[Sequence[Any]]
     """The ids of the old networks that this network replaces, which Pulumi deletes later."""
 
-    def __init__(self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -609,7 +675,9 @@ class Config(base.Resource):
     """The object's name in the swarm. It includes a hash of the content, unless an existing object was adopted under
     the base name."""
 
-    def __init__(self, name: str, args: ConfigArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ConfigArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -644,7 +712,9 @@ class Secret(base.Resource):
     """The object's name in the swarm. It includes a hash of the content, unless an existing object was adopted under
     the base name."""
 
-    def __init__(self, name: str, args: SecretArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: SecretArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -674,6 +744,10 @@ class ServiceArgs(TypedDict):
     """The other services in the same application that intentionally share this service's host-local volumes or bind
     mounts. If set, the application's unlisted services that write to this data are stopped before this service first
     writes to it."""
+    watch_seconds: NotRequired[pulumi.Input[int | None]]
+    """For how many seconds each task of a new version is watched. If it crashes in that time, an update fails. With any
+    value, including 0, `azure-swarm up` also fails if it has changed the service and its verdict finds failing tasks.
+    Changing this input does not cause an update."""
     timeout_seconds: NotRequired[pulumi.Input[int | None]]
     """How many seconds the tasks may make no progress, in addition to the delays that the spec configures. If set, the
     `custom_timeouts` resource option limits the total wait instead. Default 600."""
@@ -692,5 +766,7 @@ class Service(base.Resource):
     """The image in the live service's spec, including the digest if its tag was resolved. If an older state is missing
     this output, the next update or refresh adds it."""
 
-    def __init__(self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)

@@ -4,6 +4,7 @@ The service resource in `types/service.py` calls these modules. Start with `conv
 
 - `convergence` waits until a service has converged or is removed, and explains failures.
 - `changes` describes how an update changes a spec.
+- `crash_watch` watches new tasks for a crash while they load.
 - `failed_runs` stops a job run whose failed tasks would restart endlessly.
 - `images` pins an image's tag to a digest, and finds the image's platforms.
 - `interruptions` finds the images and job runs that an unfinished update has left.

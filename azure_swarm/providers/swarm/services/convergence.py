@@ -18,7 +18,12 @@ from azure_swarm.engine_api import (
 )
 from azure_swarm.engine_api.rollout_status import Verdict
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import explanations, failed_runs, ranges
+from azure_swarm.providers.swarm.services import (
+    crash_watch,
+    explanations,
+    failed_runs,
+    ranges,
+)
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -75,6 +80,7 @@ async def wait_until_complete(
     *,
     seconds: float,
     limit: float = math.inf,
+    watch_seconds: float = 0,
     progress: Callable[[str], None],
     on_tasks: Callable[[Sequence[ApiObject]], Awaitable[None]] | None = None,
     secrets: Collection[str] = (),
@@ -84,7 +90,7 @@ async def wait_until_complete(
 
     `seconds` limits the time without progress, on top of the delays in the service's own settings.
     `limit` caps the total wait. `on_tasks` is called with the tasks after each poll, and `history`
-    records them.
+    records them. Each new task is watched for a crash during its first `watch_seconds`.
 
     Tasks that keep exiting fail the service only after two minutes, because an application may exit
     until its database responds, and a registry may reject pulls for a while. On failure, stop a
@@ -92,12 +98,14 @@ async def wait_until_complete(
     """
     shown = ""
     failed: list[ApiObject] = []
+    has_converged = False
     course = _Course(baseline.running)
+    watch = crash_watch.Watch(watch_seconds, baseline)
     room = ranges.Room(client, service_id, progress)
     waiter = waiting.Waiter(f"service '{name}' to converge", limit)
 
     async def is_complete() -> bool:
-        nonlocal shown, failed
+        nonlocal shown, failed, has_converged
         service, tasks, nodes = await poll_service(client, service_id)
         if history is not None:
             history.note(tasks, nodes)
@@ -112,6 +120,10 @@ async def wait_until_complete(
             shown = result.text
 
         course.note(service, result)
+        watch.note(service, tasks, result)
+        if has_converged and watch.is_needless:
+            return True
+
         has_failed = result.verdict is Verdict.FAILED
         if result.lacks_image:
             is_new = course.has_new_failure
@@ -120,6 +132,9 @@ async def wait_until_complete(
             await _check_processor(client, service, failed, nodes)
         if has_failed:
             raise _Failure(f"failed: {result.text}.")
+        if watch.has_crash:
+            crash = f"a new task crashed within {watch_seconds:g} s of its start"
+            raise _Failure(f"failed: {crash}{rollout_status.quote_errors(failed)}.")
         if course.is_overwritten:
             raise _Failure(
                 "failed: swarm has rolled it back, or somebody else has changed its "
@@ -137,12 +152,16 @@ async def wait_until_complete(
                 # Any write to the service resumes a paused update.
                 await client.change(f"/services/{service_id}", lambda _: None)
             elif result.verdict is Verdict.DONE and not is_updating:
-                return True
+                if not watch.seconds_left:
+                    return True
+                if not has_converged:
+                    progress(f"watching the new tasks for {watch_seconds:g} s")
+                has_converged = True
 
         await room.make(service, tasks, nodes, course.seconds_still)
         stopping = rollout_status.find_grace_seconds(tasks)
         patience = seconds + max(rollout_status.get_step_seconds(service), stopping)
-        if course.seconds_still > patience:
+        if course.seconds_still > patience + watch_seconds:
             raise _Failure(
                 "did not converge. "
                 f"It made no progress for {patience:.0f} s; last seen: {result.text}."
@@ -151,7 +170,8 @@ async def wait_until_complete(
 
     try:
         while not await is_complete():
-            await waiter.pause(most=course.longest_pause)
+            most = min(course.longest_pause, watch.seconds_left or math.inf)
+            await waiter.pause(most=most)
     except (_Failure, waiting.DeadlineReached) as error:
         reason = error if isinstance(error, _Failure) else f"did not converge. {error}"
         explanation = await explanations.explain(client, failed, secrets)

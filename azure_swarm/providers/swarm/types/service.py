@@ -116,6 +116,13 @@ class Service(kit.ResourceType):
             "services that write to this data are stopped before this service first writes to "
             "it.",
         ),
+        "watchSeconds": kit.Property(
+            "integer",
+            "For how many seconds each task of a new version is watched. If it crashes in "
+            "that time, an update fails. With any value, including 0, `azure-swarm up` also "
+            "fails if it has changed the service and its verdict finds failing tasks. "
+            "Changing this input does not cause an update.",
+        ),
         "timeoutSeconds": kit.Property(
             "integer",
             "How many seconds the tasks may make no progress, in addition to the delays that "
@@ -169,7 +176,9 @@ class Service(kit.ResourceType):
         The service is replaced only if its name or its mode, such as replicated or global,
         changes.
         """
-        apart = dict.fromkeys(["spec", "sharedWith", "recordedImage", "snapshotDiskId"])
+        apart = dict.fromkeys(
+            ["spec", "sharedWith", "recordedImage", "snapshotDiskId", "watchSeconds"]
+        )
         changed = super().diff(state | apart, inputs | apart)
 
         old: Any = state.get("spec")
@@ -640,6 +649,7 @@ class Service(kit.ResourceType):
                 baseline or rollout_status.Baseline(),
                 seconds=context.timeout or inputs["timeoutSeconds"],
                 limit=context.timeout or math.inf,
+                watch_seconds=inputs.get("watchSeconds", 0),
                 progress=context.progress,
                 on_tasks=lambda tasks: ports.free_node(client, moves, tasks),
                 history=previous.history,
