@@ -173,7 +173,7 @@ simulate: ## Play outages, edits and killed commands on environments in memory u
 	@$(python) -m $(if $(filter team,$(ONLY)),tests.team.simulation,tests.simulation $(if $(ONLY),--only "$$ONLY")) \
 		$(if $(SEED),--seed "$$SEED") $(if $(CASES),--count "$$CASES")
 
-bench: setup ## Measure the goals for speed, and write docs/speed.md (about 45 minutes; ONLY=one-line: one of them; JSON=1: as JSON)
+bench: setup ## Measure the goals for speed, and write docs/speed.md (about 45 minutes; ONLY='one-line cp': only these rows; JSON=1: as JSON)
 	@$(python) -m tests.bench $(if $(ONLY),--only $(ONLY)) $(call flag,JSON,--json)
 
 mutants: ## Mutate the planner and count the mutants that its tests kill

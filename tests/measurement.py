@@ -1,6 +1,7 @@
 """Identifies the commit and the machine of a measurement, and writes it into a page."""
 
 import collections
+import dataclasses
 import os
 import pathlib
 import platform
@@ -14,6 +15,14 @@ RESULTS_VARIABLE = "RELEASE_RESULTS_CHECKOUT"
 RESULTS_ROOT = pathlib.Path(os.environ.get(RESULTS_VARIABLE, checkout.ROOT))
 """The checkout that receives results. The release tests run in temporary clones of it."""
 _RUN = re.compile(r"^- Commits? (.*) ran on (.*)\.\n", re.MULTILINE)
+
+
+@dataclasses.dataclass(frozen=True)
+class Run:
+    """The commit that is measured, and the machine on which it runs."""
+
+    commit: str
+    machine: str
 
 
 def describe_commit() -> str:
@@ -43,18 +52,20 @@ def describe_machine() -> str:
     )
 
 
-def write_row(page: pathlib.Path, name: str, cells: Sequence[str]) -> None:
+def write_row(
+    page: pathlib.Path, name: str, cells: Sequence[str], run: Run | None = None
+) -> None:
     """Replace a table row, with the commit in its last cell.
 
     The page ends with a list of the machines on which the rows' commits ran.
     """
-    commit = describe_commit()
-    row = f"| {' | '.join([name, *cells, commit])} |"
+    run = run or Run(describe_commit(), describe_machine())
+    row = f"| {' | '.join([name, *cells, run.commit])} |"
     pattern = rf"(?m)^\| {re.escape(name)} \|.*$"
     text, count = re.subn(pattern, lambda _: row, page.read_text())
     assert count == 1, f"{page} needs exactly one row for '{name}'."
 
-    runs = [*_RUN.findall(text), (commit, describe_machine())]
+    runs = [*_RUN.findall(text), (run.commit, run.machine)]
     text = _RUN.sub("", text)
     page.write_text(text + "".join(_list_machines(runs, text)))
 

@@ -1,8 +1,8 @@
 """Measures the speed that the project promises: `python -m tests.bench`.
 
 Seconds depend on the machine and its load, so each goal is the ratio of two figures
-that are measured together. A missed goal is reported, but is not a failure. A run of
-all benchmarks writes docs/speed.md and tests/bench/README.md, even if some of them fail.
+that are measured together. A missed goal is reported, but is not a failure. Each run
+rewrites its own rows in docs/speed.md and tests/bench/README.md, even if some of them fail.
 The benchmarks run in their own sandboxes, which are removed at the end.
 """
 
@@ -12,15 +12,15 @@ import os
 import pathlib
 import sys
 import tempfile
-import time
 import traceback
 from collections.abc import Iterator, Sequence
 
-from tests.bench import changes, commands, everyday, large, page
+from tests.bench import changes, commands, everyday, large, ordinary, page
 from tests.bench.bench import Bench
 from tests.bench.figures import Result
 
 SCENES = {
+    ordinary.open_scene: {"ordinary-release": ordinary.measure_release},
     everyday.open_scene: {
         "one-line": everyday.measure_one_line,
         "one-line-protected": everyday.measure_one_line_protected,
@@ -49,8 +49,7 @@ def main(arguments: Sequence[str]) -> int:
     options = _make_parser().parse_args(arguments)
     commands.interrupt_once()
     names = options.only or NAMES
-    conditions = page.describe_conditions()
-    started = time.monotonic()
+    run = page.describe_run()
     try:
         results = _measure(names, options.runs, options.costly_runs)
     except KeyboardInterrupt:
@@ -58,10 +57,9 @@ def main(arguments: Sequence[str]) -> int:
 
     measured = {result.name for result in results}
     failed = [name for name in names if name not in measured]
-    run = f"{conditions} The run took {(time.monotonic() - started) / 60:.0f} minutes."
     make_text = page.make_json if options.json else page.make_text
     print(make_text(run, results, failed).rstrip(), flush=True)
-    if results and not options.only:
+    if results:
         page.write(run, results, failed=failed)
         commands.log(f"Wrote {page.PAGE}.")
     return 1 if failed else 0
@@ -88,7 +86,7 @@ def _measure(names: Sequence[str], runs: int, costly_runs: int) -> list[Result]:
                         rows = measures[name](scene)
                         results += rows
                         # The log keeps these figures if the run is interrupted later.
-                        commands.log(page.make_text(f"Measured {name}.", rows))
+                        commands.log(page.make_table(rows))
     return results
 
 
@@ -106,9 +104,10 @@ def _make_parser() -> argparse.ArgumentParser:
     parser.add_argument("--json", action="store_true", help="print JSON")
     parser.add_argument(
         "--only",
-        action="append",
+        action="extend",
+        nargs="+",
         choices=NAMES,
-        help="measure only this, and write no page; repeatable",
+        help="measure only these, and keep the other rows of the pages",
     )
     parser.add_argument(
         "--runs",

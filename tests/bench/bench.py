@@ -8,16 +8,10 @@ import json
 import pathlib
 import subprocess
 
-from tests import checkout
 from tests.bench import commands
 from tests.e2e import environment
 from tests.installed import team
-from tests.upgrade import releases
 
-REFERENCE = "0.3.0"
-"""The version that runs in turns with this checkout, because machines differ too much to compare runs."""
-WITH_REFERENCE = f"the same with version {REFERENCE}"
-_REFERENCE_COMMIT = "b2562df"
 _SPACES = ipaddress.IPv4Network("10.128.0.0/10")
 
 
@@ -36,23 +30,15 @@ class Bench:
     @functools.cached_property
     def user(self) -> team.User:
         """Somebody who has installed the wheel, and made a project for `notes`."""
-        return self._create_user("current", checkout.ROOT)
-
-    @functools.cached_property
-    def reference_user(self) -> team.User:
-        """The same with the wheel of the reference version."""
-        source = self.make_folder("reference-checkout")
-        unpack_reference(source)
-        return self._create_user("reference", source)
-
-    def _create_user(self, name: str, source: pathlib.Path) -> team.User:
-        commands.log(f"Installing the wheel of the {name} version")
-        publish = functools.partial(team.build_wheel, source=source)
-        created = team.create(self.make_folder(name), f"{self.prefix}-{name}", publish)
-        user = self.closing.enter_context(created)
-        user.run("azure-swarm", "init", "--location", "swedencentral")
-        user.run("azure-swarm", "setup")
+        user = self.create_user("everyday")
+        initialize(user)
         return user
+
+    def create_user(self, name: str) -> team.User:
+        """Create a user who has installed the wheel, and has no project for `notes` yet."""
+        commands.log("Installing the wheel")
+        created = team.create(self.make_folder(name), f"{self.prefix}-{name}")
+        return self.closing.enter_context(created)
 
     def make_folder(self, name: str) -> pathlib.Path:
         """Create a folder that is removed at the end."""
@@ -61,15 +47,11 @@ class Bench:
         return folder
 
 
-def unpack_reference(folder: pathlib.Path) -> None:
-    """Write the files of the reference version into a folder.
-
-    Its emulator is made to keep connections open, so that no gain counts that Azure would not have.
-    """
-    releases.unpack_files(_REFERENCE_COMMIT, folder)
-    with (folder / "azure_swarm/sandbox/endpoint.py").open("a") as endpoint:
-        endpoint.write('_Handler.protocol_version = "HTTP/1.1"\n')
-        endpoint.write("_Handler.disable_nagle_algorithm = True\n")
+def initialize(user: team.User) -> None:
+    """Create the project of a user's repository, and install its packages."""
+    user.run("azure-swarm", "init", "--location", "swedencentral")
+    team.create_virtualenv(user.repository / "deploy/.venv")
+    user.run("azure-swarm", "setup")
 
 
 def find_space() -> ipaddress.IPv4Network:

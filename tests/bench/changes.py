@@ -3,13 +3,11 @@
 import contextlib
 import itertools
 import os
-import pathlib
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
-from tests import checkout
 from tests.bench import by_hand, commands, replacement
-from tests.bench.bench import WITH_REFERENCE, Bench, find_space, unpack_reference
+from tests.bench.bench import Bench, find_space
 from tests.bench.figures import Figure, Result
 from tests.e2e import environment
 from tests.e2e.environment import Environment
@@ -27,7 +25,6 @@ def measure_cold_up(bench: Bench) -> list[Result]:
     """
     first = []
     second = []
-    earlier = []
     with _warm_cache(bench):
         for index in range(bench.costly_runs):
             commands.log("Measuring: by_hand.sh")
@@ -39,14 +36,12 @@ def measure_cold_up(bench: Bench) -> list[Result]:
             commands.log("Measuring: pulumi up of a new dev")
             with _create(bench, f"cold-{index}") as dev:
                 first.append(_up(dev))
-            with _create(bench, f"cold-reference-{index}", unpack_reference) as dev:
-                earlier.append(_up(dev))
 
     ours = Figure("`pulumi up` of the shop in a new sandbox, with a warm cache", first)
     baseline = Figure(
         "the same built by `tests/bench/by_hand.sh` with `docker`", second
     )
-    return [Result("cold-up", ours, baseline, 1.3, [Figure(WITH_REFERENCE, earlier)])]
+    return [Result("cold-up", ours, baseline, 1.3)]
 
 
 def measure_rolling(bench: Bench) -> list[Result]:
@@ -86,12 +81,11 @@ def _replace_workers(
 def _create(
     bench: Bench,
     name: str,
-    write_files: Callable[[pathlib.Path], None] = checkout.copy,
     **settings: object,
 ) -> contextlib.AbstractContextManager[Environment]:
     settings["addressSpace"] = str(find_space())
     folder = bench.make_folder(name)
-    return environment.create(folder, bench.prefix, settings, write_files=write_files)
+    return environment.create(folder, bench.prefix, settings)
 
 
 def _up(dev: Environment, *arguments: str) -> float:

@@ -1,13 +1,14 @@
 """What a team does every day: the installed command on `notes`, in the sandbox."""
 
-import collections
 import contextlib
 import dataclasses
 import os
 import shlex
 import tempfile
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from unittest import mock
+
+import yaml
 
 from azure_swarm.engine_api.disk import FOLDER
 from azure_swarm.operate import clouds, connections, projects
@@ -17,45 +18,39 @@ from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 from azure_swarm.providers.swarm.volumes.managed_disk import ManagedDisk
 from tests.bench import commands
-from tests.bench.bench import REFERENCE, WITH_REFERENCE, Bench
+from tests.bench.bench import Bench
 from tests.bench.figures import Figure, Result
-from tests.bench.notes import POLL_SECONDS, Notes
+from tests.bench.notes import BY_HAND, POLL_SECONDS, Notes
 
 
 @dataclasses.dataclass(frozen=True)
 class Scene:
-    """The application, deployed once with this checkout and once with the reference version."""
+    """The application on two hosts, and the number of runs of each measurement."""
 
-    current: Notes
-    reference: Notes
+    notes: Notes
     runs: int
-
-    def take_turns(self, runs: int) -> Iterator[Notes]:
-        """Yield both deployments for each run. They alternate in going first."""
-        order = [self.reference, self.current]
-        for _ in range(runs):
-            yield from order
-            order.reverse()
-
-    def compare_versions(
-        self, name: str, what: str, seconds: Mapping[Notes, list[float]], goal: float
-    ) -> Result:
-        """Compare this checkout's figures with those of the reference version."""
-        current = Figure(what, seconds[self.current])
-        reference = Figure(WITH_REFERENCE, seconds[self.reference])
-        return Result(f"{name}-vs-{REFERENCE}", current, reference, goal)
 
 
 @contextlib.contextmanager
 def open_scene(bench: Bench) -> Iterator[Scene]:
-    """Yield the deployed applications, and remove them at the end."""
-    scene = Scene(Notes(bench.user), Notes(bench.reference_user), bench.runs)
-    with contextlib.ExitStack() as closing:
-        for notes in (scene.current, scene.reference):
-            commands.log("Deploying notes")
-            closing.callback(notes.remove)
-            notes.deploy()
-        yield scene
+    """Yield the deployed application, and remove it at the end.
+
+    It has no migration job, which every new version would run again.
+    """
+    notes = Notes(bench.user)
+    file = notes.user.repository / "compose.yaml"
+    compose = yaml.safe_load(file.read_text())
+    del compose["services"]["migrate"]
+    del compose["services"]["web"]["depends_on"]
+    file.write_text(yaml.safe_dump(compose))
+
+    commands.log("Deploying notes")
+    try:
+        notes.deploy(workers=1)
+        notes.run("azure-swarm", "exec", "web", "--cmd", "python3 notes.py migrate")
+        yield Scene(notes, bench.runs)
+    finally:
+        notes.remove()
 
 
 def measure_one_line(scene: Scene) -> list[Result]:
@@ -67,35 +62,27 @@ def measure_one_line(scene: Scene) -> list[Result]:
 def measure_one_line_protected(scene: Scene) -> list[Result]:
     """Measure the same in a protected stack, where `up` runs a preview first."""
     what = "the same in a protected stack such as prod, with its preview"
-    with scene.current.protect(), scene.reference.protect():
+    with scene.notes.protect():
         return _measure_releases(scene, "one-line-protected", what)
 
 
 def _measure_releases(scene: Scene, name: str, what: str) -> list[Result]:
     commands.log(f"Measuring: {name}, by hand and with up")
-    ups = collections.defaultdict(list)
+    notes = scene.notes
+    ups = []
     by_hand = []
     # The first release builds the base layers, and the hosts pull them.
-    for notes in scene.take_turns(1):
-        notes.time_release(notes.release_by_hand)
-    for notes in scene.take_turns(scene.runs):
+    notes.time_release(notes.release_by_hand)
+    for _ in range(scene.runs):
         by_hand.append(notes.time_release(notes.release_by_hand))
-        ups[notes].append(notes.time_release(notes.run_up))
+        ups.append(notes.time_release(notes.run_up))
 
-    manual = "`docker build`, `docker push`, and `docker service update` over SSH"
-    baseline = Figure(manual, by_hand)
-    overheads = {}
-    for notes, runs in ups.items():
-        overheads[notes] = [seconds - baseline.median for seconds in runs]
-    return [
-        Result(name, Figure(what, ups[scene.current]), baseline, 1.3),
-        scene.compare_versions(name, "its time beyond those commands", overheads, 0.5),
-    ]
+    return [Result(name, Figure(what, ups), Figure(BY_HAND, by_hand), 1.3)]
 
 
 def measure_unchanged_up(scene: Scene) -> list[Result]:
     """Compare `up` without changes with the preview of an empty program."""
-    notes = scene.current
+    notes = scene.notes
     folder = notes.user.repository / "deploy"
     (folder / "Pulumi.empty.yaml").write_text("config: {}\n")
     program = (folder / "__main__.py").read_text()
@@ -111,66 +98,55 @@ def measure_unchanged_up(scene: Scene) -> list[Result]:
     commands.log("Measuring: up without changes, and the preview of an empty program")
     # The first one creates the stack.
     preview_nothing()
-    ups = collections.defaultdict(list)
+    ups = []
     previews = []
-    for version in scene.take_turns(scene.runs):
-        done = version.run_up()
+    for _ in range(scene.runs):
+        done = notes.run_up()
         assert "Nothing changed." in done.output
-        ups[version].append(done.seconds)
-        if version is notes:
-            previews.append(preview_nothing())
+        ups.append(done.seconds)
+        previews.append(preview_nothing())
 
-    what = "`up` without changes"
+    unchanged = Figure("`up` without changes", ups)
     empty = Figure("`preview` of an empty program", previews)
-    return [
-        Result("unchanged-up", Figure(what, ups[notes]), empty, 2.5),
-        scene.compare_versions("unchanged-up", what, ups, 0.6),
-    ]
+    return [Result("unchanged-up", unchanged, empty, 2.5)]
 
 
 def measure_status(scene: Scene) -> list[Result]:
     """Compare `status` with Docker's list of services."""
-    return _compare_with_docker(scene, ["status"], "docker service ls", 0.6)
+    return _compare_with_docker(scene, ["status"], "docker service ls")
 
 
 def measure_logs(scene: Scene) -> list[Result]:
     """Compare `logs` with Docker's. They are so short that the first line is the end."""
-    return _compare_with_docker(
-        scene, ["logs", "web"], "docker service logs notes_web", 1
-    )
+    return _compare_with_docker(scene, ["logs", "web"], "docker service logs notes_web")
 
 
-def _compare_with_docker(
-    scene: Scene, words: list[str], command: str, goal: float
-) -> list[Result]:
+def _compare_with_docker(scene: Scene, words: list[str], command: str) -> list[Result]:
     """Measure a command with a personal key, and in a stack that has only the shared key."""
+    notes = scene.notes
 
-    def compare(name: str, key: str) -> list[Result]:
+    def compare(name: str, key: str) -> Result:
         commands.log(f"Measuring: {name}")
         # The first run compiles modules.
-        for notes in scene.take_turns(1):
-            notes.run_at_home(*words)
-        ours = collections.defaultdict(list)
+        notes.run_at_home(*words)
+        ours = []
         dockers = []
         # Each turn takes only seconds.
-        for notes in scene.take_turns(scene.runs * 2):
-            ours[notes].append(notes.run_at_home(*words).seconds)
+        for _ in range(scene.runs * 2):
+            ours.append(notes.run_at_home(*words).seconds)
             dockers.append(notes.run_on("manager-0", command).seconds)
         what = f"`{' '.join(words)}` with {key}"
         docker = Figure(f"`{command}` over SSH", dockers)
-        return [
-            Result(name, Figure(what, ours[scene.current]), docker, 1.5),
-            scene.compare_versions(name, what, ours, goal),
-        ]
+        return Result(name, Figure(what, ours), docker, 1.5)
 
     shared = compare(f"{words[0]}-shared-key", "the shared key")
-    with scene.current.add_operator(), scene.reference.add_operator():
-        return compare(words[0], "a personal key") + shared
+    with notes.add_operator():
+        return [compare(words[0], "a personal key"), shared]
 
 
 def measure_cp(scene: Scene) -> list[Result]:
     """Compare `cp` of 1 GB in both directions with `tar` over the same SSH route."""
-    notes = scene.current
+    notes = scene.notes
     commands.log("Measuring: cp and tar")
     host = state.find_disk(notes.export())["host"]
     volume = f"{FOLDER}/notes_data"
@@ -215,23 +191,22 @@ def measure_cp(scene: Scene) -> list[Result]:
 def measure_disk_move(scene: Scene) -> list[Result]:
     """Compare the outage of a move with that of the steps which every move needs."""
     commands.log("Measuring: moves of the disk")
-    ours = collections.defaultdict(list)
+    notes = scene.notes
+    ours = []
     by_hand = []
-    for notes in scene.take_turns(scene.runs):
-        target = "manager-0" if len(ours[notes]) % 2 else "worker-0"
+    for run in range(scene.runs):
+        target = "manager-0" if run % 2 else "worker-0"
         by_hand.append(notes.time_outage(_prepare_reattachment(notes)))
         # As a new host, which lacks the database's image.
         notes.run_on(target, "docker system prune --all --force")
         notes.configure(storageHost=target)
-        ours[notes].append(notes.time_outage(notes.run_up))
+        ours.append(notes.time_outage(notes.run_up))
 
     what = "the downtime while `up` moves PostgreSQL to a host without its image"
     baseline = (
         "the same while it stops, its disk is detached and attached, and it starts"
     )
-    current = Figure(what, ours[scene.current])
-    reference = Figure(WITH_REFERENCE, ours[scene.reference])
-    return [Result("disk-move", current, Figure(baseline, by_hand), 1.2, [reference])]
+    return [Result("disk-move", Figure(what, ours), Figure(baseline, by_hand), 1.2)]
 
 
 def _prepare_reattachment(notes: Notes) -> Callable[[], None]:

@@ -21,16 +21,12 @@ class Figure:
 
 @dataclasses.dataclass(frozen=True)
 class Result:
-    """Figure `a` divided by figure `b`, which should be at most `bound`.
-
-    `beside` has other figures from the same run, for information only.
-    """
+    """Figure `a` divided by figure `b`, which should be at most `bound` if there is one."""
 
     name: str
     a: Figure
     b: Figure
-    bound: float
-    beside: Sequence[Figure] = ()
+    bound: float | None
 
     @property
     def value(self) -> float:
@@ -40,4 +36,4 @@ class Result:
     @property
     def is_met(self) -> bool:
         """True if the value is within the bound."""
-        return self.value <= self.bound
+        return self.bound is None or self.value <= self.bound

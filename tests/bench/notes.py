@@ -10,8 +10,6 @@ import time
 import urllib.request
 from collections.abc import Callable, Iterator
 
-import yaml
-
 from azure_swarm import setup
 from azure_swarm.operate.stack import state
 from tests import waiting
@@ -19,12 +17,13 @@ from tests.bench import commands
 from tests.bench.bench import find_space
 from tests.installed import team
 
+BY_HAND = "`docker build`, `docker push`, and `docker service update` over SSH"
 POLL_SECONDS = 0.05
 _ANSWER_SECONDS = 0.5
 
 
 class Notes:
-    """The application on two hosts, and the ways to it that need no azure-swarm."""
+    """The application, and the ways to it that need no azure-swarm."""
 
     def __init__(self, user: team.User) -> None:
         self.user = user
@@ -35,17 +34,10 @@ class Notes:
         self._variables = {**self.user.variables, "DOCKER_CONFIG": str(self._home)}
         self._cache = setup.ask_scripts(os.environ)["cache"]
 
-    def deploy(self) -> None:
-        """Deploy without the migration, which every new version would run again."""
-        file = self.user.repository / "compose.yaml"
-        compose = yaml.safe_load(file.read_text())
-        del compose["services"]["migrate"]
-        del compose["services"]["web"]["depends_on"]
-        file.write_text(yaml.safe_dump(compose))
-        self.configure(workers="1", addressSpace=str(find_space()))
-
+    def deploy(self, workers: int) -> None:
+        """Deploy dev with one manager and some workers, and log in to its registry."""
+        self.configure(workers=str(workers), addressSpace=str(find_space()))
         self.run_up()
-        self.run("azure-swarm", "exec", "web", "--cmd", "python3 notes.py migrate")
         self.run_at_home("ssh-config")
         self.url = self.user.run("azure-swarm", "url").strip().rstrip("/")
 
@@ -105,7 +97,7 @@ class Notes:
         """Deploy the repository."""
         return self.run("azure-swarm", "up")
 
-    def release_by_hand(self) -> None:
+    def release_by_hand(self, *options: str) -> None:
         """Release the web service with three commands of Docker."""
         self.run("docker", "build", "--tag", self.image, ".")
         pushed = self.run("docker", "push", self.image)
@@ -113,7 +105,7 @@ class Notes:
         update = (
             f"docker service update --no-resolve-image --image {self.image}@{digest}"
         )
-        self.run_on("manager-0", f"{update} notes_web")
+        self.run_on("manager-0", " ".join([update, *options, "notes_web"]))
 
     def run_on(self, host: str, command: str) -> commands.Run:
         """Run a command on a host with OpenSSH, through the jump host."""

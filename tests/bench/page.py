@@ -15,7 +15,6 @@ import textwrap
 from collections.abc import Sequence
 
 from tests import measurement
-from tests.bench.bench import WITH_REFERENCE
 from tests.bench.figures import Figure, Result
 from tests.e2e import environment
 from tests.sandbox import pulumi_project
@@ -23,41 +22,47 @@ from tests.sandbox import pulumi_project
 PAGE = "docs/speed.md"
 README = "README.md"
 GOALS = "tests/bench/README.md"
-_SECTION = re.compile(r"(?<=^## Measured\n).*?(?=^## )", re.MULTILINE | re.DOTALL)
 _SUMMARY = re.compile(r"^- A changed line is live .*\n(  .*\n)*", re.MULTILINE)
-_TIMINGS_HEAD = """\
-| operation | result | compared with | result | ratio |
-| --- | ---: | --- | ---: | ---: |
-"""
 _GOALS_HEAD = """\
 | name | A | B | result | goal | met |
 | --- | ---: | ---: | ---: | ---: | --- |
 """
+_FAILED_GOAL = ("", "", "failed", "", "**no**")
+_FAILED_TIMING = ("", "failed", "", "", "")
 
 
-def describe_conditions() -> str:
+def describe_run() -> measurement.Run:
     """Return the commit, date, hardware and versions of a run that is about to start."""
     load = os.getloadavg()[0]
     docker = environment.docker("version", "--format", "{{.Server.Version}}")
     pulumi = subprocess.check_output([pulumi_project.PULUMI, "version"], text=True)
-    return (
-        f"One run of commit {measurement.describe_commit()} on {datetime.date.today()}: "
-        f"{measurement.describe_machine()}, a load of {load:.1f} at the start. "
-        f"Pulumi {pulumi.strip().removeprefix('v')}, Docker {docker.strip()}, "
-        f"Python {platform.python_version()}."
+    machine = (
+        f"{measurement.describe_machine()}, on {datetime.date.today()}, "
+        f"with a load of {load:.1f} at the start, Pulumi {pulumi.strip().removeprefix('v')}, "
+        f"Docker {docker.strip()} and Python {platform.python_version()}"
     )
+    return measurement.Run(measurement.describe_commit(), machine)
 
 
-def make_text(run: str, results: Sequence[Result], failed: Sequence[str] = ()) -> str:
+def make_text(
+    run: measurement.Run, results: Sequence[Result], failed: Sequence[str] = ()
+) -> str:
+    """Return the conditions of a run, and its table."""
+    return f"{_wrap(_describe_run(run))}\n{make_table(results, failed)}"
+
+
+def make_table(results: Sequence[Result], failed: Sequence[str] = ()) -> str:
     """Return a table, and below it the method and the spread of each row."""
-    rows = "".join(map(_make_row, results))
-    rows += "".join(f"| `{name}` | | | failed | | **no** |\n" for name in failed)
-    methods = "".join(map(_explain, results))
-    return f"{_wrap(run)}\n{_GOALS_HEAD}{rows}\n{methods}"
+    rows = [[f"`{result.name}`", *_list_goal_cells(result)] for result in results]
+    rows += [[f"`{name}`", *_FAILED_GOAL] for name in failed]
+    table = "".join(f"| {' | '.join(cells)} |\n" for cells in rows)
+    return f"{_GOALS_HEAD}{table}\n{''.join(map(_explain, results))}"
 
 
-def make_json(run: str, results: Sequence[Result], failed: Sequence[str] = ()) -> str:
-    """Return the same as JSON."""
+def make_json(
+    run: measurement.Run, results: Sequence[Result], failed: Sequence[str] = ()
+) -> str:
+    """Return the conditions and the results of a run as JSON."""
     rows = [
         {
             **dataclasses.asdict(result),
@@ -67,7 +72,7 @@ def make_json(run: str, results: Sequence[Result], failed: Sequence[str] = ()) -
         for result in results
     ]
     answer = {
-        "run": run,
+        "run": _describe_run(run),
         "processors": os.cpu_count(),
         "ratios": rows,
         "failed": failed,
@@ -76,14 +81,22 @@ def make_json(run: str, results: Sequence[Result], failed: Sequence[str] = ()) -
 
 
 def write(
-    run: str,
+    run: measurement.Run,
     results: Sequence[Result],
     root: pathlib.Path = measurement.RESULTS_ROOT,
     failed: Sequence[str] = (),
 ) -> None:
-    """Put the results of a whole run into both pages, and one of them into the README."""
-    _replace(root / PAGE, _SECTION, f"{_make_timings(run, results, failed)}\n")
-    _replace(root / GOALS, _SECTION, f"{make_text(run, results, failed)}\n")
+    """Replace a run's rows in both pages, and its result of `one-line` in the README."""
+    for result in results:
+        name = f"`{result.name}`"
+        measurement.write_row(root / PAGE, name, _list_timing_cells(result), run)
+        measurement.write_row(root / GOALS, name, _list_goal_cells(result), run)
+        _replace(root / GOALS, _match_explanation(result.name), _explain(result))
+    for name in failed:
+        measurement.write_row(root / PAGE, f"`{name}`", _FAILED_TIMING, run)
+        measurement.write_row(root / GOALS, f"`{name}`", _FAILED_GOAL, run)
+        _replace(root / GOALS, _match_explanation(name), f"- `{name}`. It failed.\n")
+
     line = next((result for result in results if result.name == "one-line"), None)
     if line is None:
         return
@@ -101,31 +114,32 @@ def _replace(file: pathlib.Path, pattern: re.Pattern[str], new: str) -> None:
     file.write_text(text)
 
 
-def _make_timings(run: str, results: Sequence[Result], failed: Sequence[str]) -> str:
-    """Return the manual's table, which omits the goals and the reference version."""
-    rows = []
-    for result in results:
-        if result.b.what == WITH_REFERENCE:
-            continue
-        figures = [
-            f"{each.what} | {each.median:.1f} {each.unit}"
-            for each in (result.a, result.b)
-        ]
-        rows.append(f"| {' | '.join(figures)} | {result.value:.2f} |\n")
-    rows += [f"| `{name}` | failed | | | |\n" for name in failed]
-    return f"{_wrap(run)}\n{_TIMINGS_HEAD}{''.join(rows)}"
+def _describe_run(run: measurement.Run) -> str:
+    return f"Commit {run.commit} ran on {run.machine}."
 
 
-def _make_row(result: Result) -> str:
+def _list_timing_cells(result: Result) -> list[str]:
+    """List the cells of the manual's table, which omits the goals."""
+    cells = []
+    for figure in (result.a, result.b):
+        cells += [figure.what, f"{figure.median:.1f} {figure.unit}"]
+    return [*cells, f"{result.value:.2f}"]
+
+
+def _list_goal_cells(result: Result) -> list[str]:
     figures = [f"{each.median:.1f} {each.unit}" for each in (result.a, result.b)]
-    ratios = [f"{result.value:.2f}", f"{result.bound:g}"]
-    met = "yes" if result.is_met else "**no**"
-    return f"| {' | '.join([f'`{result.name}`', *figures, *ratios, met])} |\n"
+    goal = ["none", ""]
+    if result.bound is not None:
+        goal = [f"{result.bound:g}", "yes" if result.is_met else "**no**"]
+    return [*figures, f"{result.value:.2f}", *goal]
+
+
+def _match_explanation(name: str) -> re.Pattern[str]:
+    return re.compile(rf"^- `{re.escape(name)}`\. .*\n(  .*\n)*", re.MULTILINE)
 
 
 def _explain(result: Result) -> str:
     sentences = [_describe("A", result.a), _describe("B", result.b)]
-    sentences += [_describe("Beside", figure) for figure in result.beside]
     return _wrap(f"- `{result.name}`. {' '.join(sentences)}", "  ")
 
 
