@@ -73,6 +73,18 @@ def test_the_old_name_of_a_volume_leads_to_from_volume(story):
     assert story.read()[0] == -1
 
 
+def test_restore_watches_the_services_of_a_volume_together(fast_lab):
+    user = service("db:/data", deploy={"update_config": {"monitor": "100s"}})
+    story = Story(fast_lab, db=user, worker=user)
+    back_up(story)
+    start = virtual_time.get_time()
+
+    restored = story.ada.must("restore db --from latest --yes")
+
+    assert 100 <= virtual_time.get_time() - start < 200
+    assert "notes_worker: 1 of 1" in restored.text
+
+
 def test_a_refused_restore_stops_no_service(story):
     host = story.volumes.mounted_on
     back_up(story)

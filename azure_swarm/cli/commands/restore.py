@@ -1,5 +1,6 @@
 """Restore a volume from a backup."""
 
+import asyncio
 import contextlib
 import re
 from collections.abc import AsyncIterator, Sequence
@@ -291,17 +292,28 @@ async def _wait_for_services(
     secrets: Sequence[str],
 ) -> None:
     """Raise a `ResourceError` unless the services start and stay up, as after an update."""
-    for service in await disk_services.list_unfinished(client, services):
-        if Service(service).is_job:
-            continue
+
+    async def find_error(service: ApiObject) -> str:
+        name = Service(service).name
         _, tasks, _ = await convergence.read_service(client, service["ID"])
-        await convergence.wait_until_complete(
-            client,
-            Service(service).name,
-            service["ID"],
-            # Earlier failures may be the reason for this restore.
-            rollout_status.Baseline(failed=rollout_status.make_baseline(tasks).failed),
-            seconds=_START_SECONDS,
-            progress=terminal.log,
-            secrets=secrets,
-        )
+        # Earlier failures may be the reason for this restore.
+        failed = rollout_status.make_baseline(tasks).failed
+        try:
+            await convergence.wait_until_complete(
+                client,
+                name,
+                service["ID"],
+                rollout_status.Baseline(failed=failed),
+                seconds=_START_SECONDS,
+                progress=lambda text: terminal.log(f"{name}: {text}"),
+                secrets=secrets,
+            )
+        except kit.ResourceError as error:
+            return str(error)
+        return ""
+
+    unfinished = await disk_services.list_unfinished(client, services)
+    watched = [service for service in unfinished if not Service(service).is_job]
+    errors = await asyncio.gather(*map(find_error, watched))
+    if any(errors):
+        raise kit.ResourceError("\n".join(filter(None, errors)))
