@@ -140,6 +140,19 @@ def test_a_rollback_restores_the_port_and_keeps_the_protection(any_lab):
 
 
 @pytest.mark.long
+def test_a_rollback_of_two_sites_restores_both_ports(fast_lab):
+    ada = start(fast_lab)
+    ada.compose({"web": site("web", 81), "wiki": site("wiki", 82)})
+    ada.code("v2", "wiki")
+    ada.release("v2")
+
+    ada.must("rollback --yes")
+
+    assert proxy.request(fast_lab, _URL)[0] == "notes_web:80"
+    assert proxy.request(fast_lab, "https://wiki.acme.com")[0] == "notes_wiki:80"
+
+
+@pytest.mark.long
 def test_a_held_service_gets_a_new_host_name_and_its_fix_gets_the_new_port(lab):
     ada = start(lab, private="/a")
     commit(ada, "v2", port=81, private="/a")

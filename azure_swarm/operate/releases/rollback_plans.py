@@ -35,7 +35,7 @@ class Plan:
     targets: dict[str, record.Release]
     """The release that each affected application returns to."""
     steps: dict[str, Step] = dataclasses.field(default_factory=dict)
-    """The services to update, each after its dependencies."""
+    """The services to update."""
     jobs: dict[str, record.Release] = dataclasses.field(default_factory=dict)
     """The one-off jobs that are held at a release, but not updated or run."""
     left: dict[str, str] = dataclasses.field(default_factory=dict)

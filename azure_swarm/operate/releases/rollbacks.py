@@ -6,6 +6,7 @@ rollback finishes it.
 """
 
 import asyncio
+import functools
 from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
@@ -18,7 +19,7 @@ from azure_swarm.engine_api import (
     routing,
 )
 from azure_swarm.operate.hosts import data_guard
-from azure_swarm.operate.releases import rollback_plans
+from azure_swarm.operate.releases import rollback_order, rollback_plans
 from azure_swarm.operate.stack import events, release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
@@ -110,14 +111,29 @@ class Rollback:
         stack.replace_state(stack.whole_export, edit.result)
 
     def update_services(self, listener: events.Listener) -> dict[str, str]:
-        """Update each service as `up` does, and return the errors by service.
+        """Update the services concurrently as `up` does, and return the errors by service.
 
-        One failure does not stop the others, since they still run the bad release.
+        One failure does not stop the others, not even its dependents, since they still run the
+        bad release.
         """
         entries = release_state.index_services(self._stack.export)
+        earlier = rollback_order.index_earlier(self._stack.export, self._steps)
         errors = {}
 
-        async def update(hosts: Hosts) -> None:
+        async def update(provider: service_type.Service, name: str) -> None:
+            urn = entries[name]["urn"]
+            listener([events.Step("update", urn, is_planned=False)])
+            result = events.Phase.SUCCEEDED
+            try:
+                await self._update(provider, entries[name], self._steps[name], listener)
+            except (kit.InitializationFailed, kit.ResourceError) as error:
+                if isinstance(error.__cause__, asyncio.CancelledError):
+                    raise asyncio.CancelledError from error
+                errors[name] = str(error)
+                result = events.Phase.FAILED
+            listener([events.Step("update", urn, result, is_planned=False)])
+
+        async def update_all(hosts: Hosts) -> None:
             client = self._open(hosts).get()
             for name in self._jobs:
                 try:
@@ -125,26 +141,15 @@ class Rollback:
                     await failed_runs.end_retries(client, *run)
                 except kit.ResourceError as error:
                     errors[name] = f"Job '{name}' may still be retrying. {error}"
+            # The updates share one provider, so they take one snapshot, and change the routes
+            # one at a time.
             azure = self._stack.cloud.make_manager()
             provider = service_type.Service(
                 self._open(hosts), snapshots.Precaution(azure)
             )
-            for name, step in self._steps.items():
-                urn = entries[name]["urn"]
-                listener([events.Step("update", urn, is_planned=False)])
-                result = events.Phase.FAILED
-                try:
-                    await self._update(provider, entries[name], step, listener)
-                    result = events.Phase.SUCCEEDED
-                except (kit.InitializationFailed, kit.ResourceError) as error:
-                    errors[name] = str(error)
-                    if isinstance(error.__cause__, asyncio.CancelledError):
-                        raise operate.ToolError(
-                            f"{error} To finish the rollback, run it again."
-                        ) from error
-                listener([events.Step("update", urn, result, is_planned=False)])
+            await rollback_order.run(earlier, functools.partial(update, provider))
 
-        self._stack.connect(update)
+        self._stack.connect(update_all)
         return errors
 
     def refresh(self, failed: Collection[str], listener: events.Listener) -> int:

@@ -3,6 +3,7 @@
 An `export` is one cluster's portion of the Pulumi state, with its secrets decrypted.
 """
 
+import collections
 import copy
 import dataclasses
 from collections.abc import Mapping
@@ -74,6 +75,34 @@ def index_services(export: Any) -> dict[str, Entry]:
         if record.get_application(name) not in record.BUILT_IN:
             entries[name] = entry
     return entries
+
+
+def index_dependencies(export: Any) -> dict[str, set[str]]:
+    """Map each service to the services that Pulumi deploys before it, directly or indirectly.
+
+    A resource also waits for its parent's dependencies, and for the services in a component
+    that it depends on.
+    """
+    entries = state.list_entries(export)
+    parents = {entry["urn"]: entry.get("parent") for entry in entries}
+    earlier: dict[str, set[str]] = collections.defaultdict(set)
+    contained: dict[str, set[str]] = collections.defaultdict(set)
+    found = {}
+    # The state lists each resource after its parent and its dependencies.
+    for entry in entries:
+        if entry.get("delete"):
+            continue
+        urn = entry["urn"]
+        earlier[urn] |= earlier[entry.get("parent", "")]
+        for needed in entry.get("dependencies") or ():
+            earlier[urn] |= earlier[needed] | contained[needed]
+        if entry["type"] == SERVICE:
+            name = entry["inputs"]["name"]
+            found[name] = earlier[urn]
+            while urn:
+                contained[urn].add(name)
+                urn = parents.get(urn)
+    return found
 
 
 def list_pending(whole_export: Any) -> list[str]:
