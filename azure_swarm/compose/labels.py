@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from azure_swarm.compose import errors, model, service_specs
-from azure_swarm.engine_api import automation, cron, databases, homes
+from azure_swarm.engine_api import automation, cron, databases, homes, overlap
 
 _SKIP_RUNNING = "swarm.cronjob.skip-running"
 _QUERY_REGISTRY = "swarm.cronjob.query-registry"
@@ -18,6 +18,7 @@ _AUTOMATING = (
     automation.RANGE,
     automation.CPU_TARGET,
 )
+_ABOUT_DATA = (databases.LABEL, homes.EPHEMERAL_LABEL, overlap.LABEL)
 _KNOWN = (
     *_AUTOMATING,
     automation.RUN_SIZE,
@@ -25,8 +26,7 @@ _KNOWN = (
     _QUERY_REGISTRY,
     # A job always has the account of its registry.
     "swarm.cronjob.registry-auth",
-    databases.LABEL,
-    homes.EPHEMERAL_LABEL,
+    *_ABOUT_DATA,
     "azure-swarm.proxy",
     "azure-swarm.ready",
     "azure-swarm.routes",
@@ -96,16 +96,14 @@ class _Service:
             self._ignore(label, reason)
 
         for label in self._keys.get("labels") or {}:
-            if (
-                label in (*_AUTOMATING, databases.LABEL, homes.EPHEMERAL_LABEL)
-                and label not in self._labels
-            ):
+            if label in (*_AUTOMATING, *_ABOUT_DATA) and label not in self._labels:
                 path = (*self._path[:-1], "labels", label)
                 self._project.ignore(path, "it belongs under deploy.labels")
 
     def check_data_labels(self) -> None:
         """Refuse invalid values in the labels that describe the service's data."""
         self._read(databases.LABEL, automation.parse_switch)
+        self._read(overlap.LABEL, automation.parse_switch)
         self._read(homes.EPHEMERAL_LABEL, _check_paths)
 
     def apply_schedule(self) -> None:

@@ -222,9 +222,16 @@ def set_storage_label(labels: Mapping[str, str], is_wanted: bool) -> dict[str, s
 
 def list_written(spec: ApiObject) -> list[str]:
     """List the volumes and folders, on the disk or on hosts, that a service writes to."""
+    return [
+        home.data for home in list_written_homes(spec) if home.kind is not Kind.SHARE
+    ]
+
+
+def list_written_homes(spec: ApiObject) -> list[Home]:
+    """List the homes of the files that a service writes, and that outlive its task."""
     mounts = Service(spec).mounts
     written = [find_home(spec, mount) for mount in mounts if not mount.get("ReadOnly")]
-    return [home.data for home in written if home.kind in (Kind.DISK, Kind.HOST)]
+    return [home for home in written if home.kind is not Kind.NOWHERE]
 
 
 def is_cache(target: str) -> bool:

@@ -13,6 +13,7 @@ from azure_swarm.scaffold import (
     build_risks,
     choices,
     development,
+    overlaps,
     override,
     ports,
     removals,
@@ -71,6 +72,7 @@ def create(
     if published and settings.get("publicPorts", [80]) == [80]:
         changes.entries += published
         application = read_adapted()
+    overlaps.adapt(application.model, ask, changes)
 
     changes.warnings += development.list_warnings(application.project)
     changes.warnings += build_risks.list_warnings(application)

@@ -181,9 +181,12 @@ def read(
         applications = _convert(
             projects, plan, hosts, site_options, disk_name, registries
         )
+        own = {name: applications.models[name] for name in paths}
+        labelled = volume_disk.label_host(applications.plan)
+        for warning in update_order.apply_consents(own, labelled):
+            pulumi.warn(warning)
         if rules.starts_web_first:
-            own = {name: applications.models[name] for name in paths}
-            update_order.start_web_first(own, volume_disk.label_host(applications.plan))
+            update_order.start_web_first(own, labelled)
         if rules.keeps_container_logs:
             log_retention.keep_logs(applications.models, hosts.cloud_config)
         if env_values.is_deploying_to_azure():

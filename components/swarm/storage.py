@@ -9,22 +9,33 @@ from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.components.host import present
-from azure_swarm.engine_api import ApiObject, Service, automation, disk, homes, mounts
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    automation,
+    disk,
+    homes,
+    mounts,
+    overlap,
+)
 
 _ORDERED = ("UpdateConfig", "RollbackConfig")
 
 
 def stop_first(spec: dict[str, Any]) -> bool:
-    """Switch a single-task service that writes to stored data from start-first to stop-first.
-
-    This keeps two tasks from writing to the same files. Return whether the spec changed.
-    """
-    if not _starts_first(spec) or not homes.list_written(spec):
+    """Switch a service to stop-first if it must, and return whether the spec changed."""
+    if not must_stop_first(spec):
         return False
     for field in _ORDERED:
         if field in spec:
             spec[field] = {**spec[field], "Order": "stop-first"}
     return True
+
+
+def must_stop_first(spec: ApiObject) -> bool:
+    """True if start-first would let a second task write to a service's files without consent."""
+    has_two_writers = _starts_first(spec) and bool(homes.list_written(spec))
+    return has_two_writers and not overlap.is_allowed(spec)
 
 
 def _starts_first(spec: ApiObject) -> bool:

@@ -1,16 +1,25 @@
-"""Gives stateless web services the update order `start-first`, so a release loses no request.
+"""Gives web services the update order `start-first`, so that a release loses no request.
 
 Swarm's default stops the old task first. That stays for all other services, because two
-workers or schedulers could do the same work twice.
+workers or schedulers could do the same work twice, and for services with files, unless the
+user has consented to an overlap.
 """
 
 from collections.abc import Mapping, Sequence
+from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import placement
+from azure_swarm.components.swarm import placement, storage
 from azure_swarm.compose import dockerfiles
-from azure_swarm.engine_api import Service, homes, roles, rollout_status
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    homes,
+    overlap,
+    roles,
+    rollout_status,
+)
 
 _POLICIES = ("UpdateConfig", "RollbackConfig")
 
@@ -27,14 +36,34 @@ def start_web_first(
     for model in models.values():
         for key in list_web_services(model):
             spec = model.services[key]
-            service = Service(spec)
-            if "Order" in service.update or not has_health_check(model, key):
+            if "Order" in Service(spec).update or homes.list_written_homes(spec):
                 continue
-            if list_written(service) or not _has_capacity(service, planned):
+            if not _find_doubt(model, key, planned):
+                _start_first(spec)
+
+
+def apply_consents(
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
+) -> list[str]:
+    """Set `start-first` on services with files whose label allows an overlap.
+
+    Return a warning for each label that has no effect.
+    """
+    planned = placement.plan_services(models, hosts)
+    warnings = []
+    for name, model in models.items():
+        for key, spec in model.services.items():
+            if not overlap.has_consent(spec) or not homes.list_written_homes(spec):
                 continue
-            for policy in _POLICIES:
-                default = {"Parallelism": 1, "Order": "start-first"}
-                spec[policy] = default | spec.get(policy, {})
+            if reason := _find_objection(model, key, planned):
+                warnings.append(
+                    f"ComposeStack '{name}': the label {overlap.LABEL} of service '{key}' "
+                    f"has no effect, because {reason}."
+                )
+            else:
+                _start_first(spec)
+    return warnings
 
 
 def list_web_services(model: compose.StackSpec) -> list[str]:
@@ -43,7 +72,7 @@ def list_web_services(model: compose.StackSpec) -> list[str]:
     return [
         key
         for key, spec in model.services.items()
-        if roles.is_web(spec, is_needed=key in needed)
+        if roles.is_web(spec, is_needed=key in needed) or overlap.is_allowed(spec)
     ]
 
 
@@ -56,25 +85,16 @@ def has_health_check(model: compose.StackSpec, key: str) -> bool:
     return build is not None and bool(dockerfiles.read_stage(build).health_check)
 
 
-def list_written(service: Service) -> list[str]:
-    """List the container paths at which a service writes files that outlive its task."""
-    return [
-        mount["Target"]
-        for mount in service.mounts
-        if not mount.get("ReadOnly")
-        and homes.find_home(service.source, mount).kind is not homes.Kind.NOWHERE
-    ]
+def starts_first(spec: ApiObject) -> bool:
+    """True if a service is deployed with the order `start-first`."""
+    return Service(spec).starts_first and not storage.must_stop_first(spec)
 
 
-def _has_capacity(
-    service: Service, planned: Sequence[placement.PlannedService]
+def has_capacity(
+    service: Service, planned: Sequence[placement.PlannedService], tasks: int
 ) -> bool:
-    """True if some host can start one more task of a service, wherever the others run."""
-    has_host_port = "host" in service.publish_modes
-    on_host_network = any(item["Target"] == "net:host" for item in service.networks)
-    if service.is_on_every_node or service.most_per_node:
-        return False
-    if has_host_port or on_host_network:
+    """True if the hosts can start this many more tasks of a service, wherever the others run."""
+    if overlap.is_limited_by_node(service):
         return False
 
     hosts = next(other.suitable for other in planned if other.name == service.name)
@@ -82,7 +102,39 @@ def _has_capacity(
     for key in ("NanoCPUs", "MemoryBytes"):
         reserved = sum(other.get_reserved(key) * other.number for other in planned)
         free = sum(offer[key] for offer in offers) - reserved
-        # At least one host has the average free capacity.
-        if service.get_reserved(key) and free < service.get_reserved(key) * len(offers):
+        # Each host may have a remainder that is just too small for a task.
+        needed = service.get_reserved(key) * (len(offers) + tasks - 1)
+        if service.get_reserved(key) and free < needed:
             return False
     return True
+
+
+def _find_objection(
+    model: compose.StackSpec, key: str, planned: Sequence[placement.PlannedService]
+) -> str:
+    """Return why a service with files stops first despite its consent, or an empty string."""
+    spec = model.services[key]
+    order = Service(spec).update.get("Order")
+    if obstacle := overlap.find_obstacle(spec):
+        return obstacle
+    if order == "stop-first":
+        return "its deploy.update_config has 'order: stop-first'"
+    if not order and (doubt := _find_doubt(model, key, planned)):
+        return f"{doubt}. To overlap anyway, add 'order: start-first' to its deploy.update_config"
+    return ""
+
+
+def _find_doubt(
+    model: compose.StackSpec, key: str, planned: Sequence[placement.PlannedService]
+) -> str:
+    """Return why `start-first` may not work for a service, or an empty string."""
+    if not has_health_check(model, key):
+        return "neither its compose file nor its Dockerfile has a health check"
+    if not has_capacity(Service(model.services[key]), planned, 1):
+        return "the reservations may leave no capacity for another task"
+    return ""
+
+
+def _start_first(spec: dict[str, Any]) -> None:
+    for policy in _POLICIES:
+        spec[policy] = {"Parallelism": 1, "Order": "start-first"} | spec.get(policy, {})

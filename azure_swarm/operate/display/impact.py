@@ -7,7 +7,16 @@ from typing import Any, NamedTuple
 
 from azure_swarm import arm
 from azure_swarm.arm import catalogue, costs
-from azure_swarm.engine_api import Service, automation, one_off_jobs, routing
+from azure_swarm.engine_api import (
+    Service,
+    automation,
+    mounts,
+    one_off_jobs,
+    overlap,
+    roles,
+    rollout_status,
+    routing,
+)
 from azure_swarm.operate.display import service_changes, tokens
 from azure_swarm.operate.stack import events, state
 
@@ -17,6 +26,8 @@ _ENTRY_POINTS = (
     "azure-native:network:LoadBalancer",
     "azure-native:network:PublicIPAddress",
 )
+_ONLY_TASK_STOPS = "Its only task stops before the new version starts."
+_ALL_TASKS_STOP = "All its tasks stop before the new version starts."
 _Steps = Sequence[events.Step]
 
 
@@ -72,6 +83,36 @@ def predict_downtime(steps: _Steps) -> dict[str, str]:
     return {name: reason for name, reason in sorted(downtime.items()) if reason}
 
 
+def advise_on_downtime(steps: _Steps, downtime: Mapping[str, str]) -> dict[str, str]:
+    """Return the lines that prevent an outage, for each web service that stops for its files."""
+    advice = {}
+    for step in steps:
+        name = step.old.get("name", step.name)
+        if step.token == tokens.SERVICE and downtime.get(name) == _ONLY_TASK_STOPS:
+            spec = {"Name": name, **Service(step.new.get("spec")).source}
+            if overlap.needs_answer(spec):
+                advice[name] = _advise_overlap(spec)
+    return advice
+
+
+def _advise_overlap(spec: Mapping[str, Any]) -> str:
+    """Return the consent to an overlap as lines of a compose file, with an explanation."""
+    lines = [
+        "To prevent that, let its old and its new version use its files at the same time. "
+        f"{overlap.RISK} Add these lines to its compose file:",
+        "services:",
+        f"  {roles.get_short_name(spec)}:",
+        "    deploy:",
+        "      labels:",
+        f'        {overlap.LABEL}: "true"',
+    ]
+    if "Order" in Service(spec).update:
+        lines += ["      update_config:", "        order: start-first"]
+    if not rollout_status.has_health_check(spec):
+        lines.append("It also needs a health check, unless its Dockerfile has one.")
+    return "\n".join(lines)
+
+
 def _explain_port_change(step: events.Step) -> str:
     old = Service(step.old.get("spec"))
     new = Service(step.new.get("spec"))
@@ -125,12 +166,15 @@ def _explain_outage(step: events.Step, nodes: int, drained: str) -> str:
 
     if not new.is_daemon:
         tasks = min(tasks, new.tasks.high)
+    if overlap.has_consent(new.source) and any(
+        mounts.list_changes(old.source, new.source)
+    ):
+        return "It stops if its files are copied to its new mounts."
     # A parallelism of 0 updates all tasks at once.
     if new.starts_first or tasks > (new.update.get("Parallelism", 1) or tasks):
         return ""
     if service_changes.choose_action(step) == "restart":
-        stopping = "Its only task stops" if tasks == 1 else "All its tasks stop"
-        return f"{stopping} before the new version starts."
+        return _ONLY_TASK_STOPS if tasks == 1 else _ALL_TASKS_STOP
     if drained and not new.is_daemon:
         return f"It stops while it moves, if it runs on {drained}."
     return ""

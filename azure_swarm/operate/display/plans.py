@@ -45,6 +45,7 @@ class Plan:
         self.images = _list_images(self.steps)
         self.services = _list_services(self.steps, notes)
         self.downtime = impact.predict_downtime(resources)
+        self._advice = impact.advise_on_downtime(resources, self.downtime)
         self.opened, self.closed = impact.compare_ports(resources)
         self.cost = impact.estimate_cost(resources, prices)
         self._unchanged = len(resources) - len(self.steps)
@@ -62,7 +63,10 @@ class Plan:
                 *(change.describe("host") for change in self.hosts),
                 *(change.describe("service") for change in self.services),
             ]
-        downtime = [f"{name}: {reason}" for name, reason in self.downtime.items()]
+        downtime = [
+            f"{name}: {reason} {self._advice.get(name, '')}".rstrip()
+            for name, reason in self.downtime.items()
+        ]
         ports = [
             *_describe_ports("Opens", self.opened),
             *_describe_ports("Closes", self.closed),

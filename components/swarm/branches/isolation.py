@@ -164,6 +164,8 @@ def read(
         _label(model, name, own_sites)
     models = {key: file.model for key, file in files.items()}
     applications.join_proxies(models, found)
+    # The stack's own preview warns of the labels that have no effect.
+    update_order.apply_consents(models, hosts=())
     if rules.starts_web_first:
         update_order.start_web_first(models, hosts=())
     # This depends on the deployed stack, because a preview environment cannot prepare hosts.

@@ -5,6 +5,7 @@ import yaml
 
 from azure_swarm import AccessOptions, Cluster, testing
 from azure_swarm.components import inputs
+from azure_swarm.engine_api import disk
 
 ACCESS = AccessOptions(operator_networks=("203.0.113.0/24",))
 CHECK = {"healthcheck": {"test": "curl -f http://localhost"}}
@@ -98,3 +99,59 @@ def test_an_application_needs_paths(paths):
 
     with pytest.raises(inputs.ComponentError, match="a path or a list of paths"):
         testing.deploy(lambda: Cluster("", args))
+
+
+def with_files(port, label="true", deploy=None, **keys):
+    deploy = {"labels": {"azure-swarm.overlap": label}, **(deploy or {})}
+    return publish(port, **{"volumes": ["data:/data"], "deploy": deploy, **keys})
+
+
+@pytest.mark.parametrize("version", [1, 3])
+def test_a_service_with_files_overlaps_on_the_storage_host_with_consent(
+    tmp_path, version
+):
+    anchored = {"update_config": {"order": "start-first"}}
+    services = {
+        "web": with_files(80),
+        "fpm": with_files(81, ports=[], healthcheck={"test": "php-fpm-healthcheck"}),
+        "unchecked": with_files(82, deploy=anchored, healthcheck={"disable": True}),
+        "refused": with_files(83, "false", anchored),
+        "anchored": publish(84, volumes=["data:/data"], deploy=anchored),
+    }
+
+    specs = deploy(tmp_path, services, version)
+
+    assert list_overlapping(specs) == {"web", "fpm", "unchecked"}
+    assert specs["web"]["RollbackConfig"]["Order"] == "start-first"
+    assert all(disk.follows(spec) for spec in specs.values())
+
+
+@pytest.mark.parametrize(
+    ("keys", "reason"),
+    [
+        ({"image": "postgres:17"}, "recognized as a database"),
+        (
+            {"image": "mysql:9", "deploy": {"update_config": {"order": "start-first"}}},
+            "recognized as a database",
+        ),
+        ({"volumes": ["data:/var/lib/mysql"]}, "recognized as a database"),
+        ({"command": "celery worker"}, "a worker"),
+        ({"volumes": ["/srv/files:/data"]}, "'/srv/files' is not on the data disk"),
+        ({"deploy": {"replicas": 2}}, "'app_data' is not on the data disk"),
+        ({"ports": [{"published": 80, "target": 80, "mode": "host"}]}, "host mode"),
+        ({"deploy": {"update_config": {"order": "stop-first"}}}, "order: stop-first"),
+        ({"healthcheck": {"disable": True}}, "has a health check"),
+        ({"mem_reservation": "3g"}, "no capacity"),
+    ],
+)
+def test_the_preview_says_why_a_consent_has_no_effect(tmp_path, caplog, keys, reason):
+    specs = deploy(tmp_path, {"web": with_files(80, **keys)}, version=3)
+
+    (warning,) = [text for text in caplog.messages if "azure-swarm.overlap" in text]
+    assert reason in warning
+    assert list_overlapping(specs) == set()
+
+
+def test_a_consent_must_be_true_or_false(tmp_path):
+    with pytest.raises(inputs.ComponentError, match=r"overlap.*true or false.*uploads"):
+        deploy(tmp_path, {"web": with_files(80, "uploads")})

@@ -146,6 +146,7 @@ def test_a_development_setup_is_adapted(repo):
     assert "edge" not in repo.model.networks
     assert repo.draft.changes.warnings == [
         "Service 'mail' is disabled, so connections to it fail, and an nginx that names it does not start. Check these users of it: SMTP_HOST of web, web.",
+        "Service 'web' is down in every release, because it writes to /app/uploads. To prevent that, give it a health check, and run init again.",
         "Development settings can expose secrets, or keep a service from starting. Change them in the override file before you deploy to Azure: web (DEBUG, runserver).",
     ]
 
@@ -169,7 +170,9 @@ def test_no_health_check_and_no_replica_is_guessed(repo):
 
     repo.adapt({"api": api, "web": links}, volumes={"data": None})
 
-    assert (repo.draft.entries, repo.draft.changes.warnings) == ([], [])
+    (warning,) = repo.draft.changes.warnings
+    assert repo.draft.entries == []
+    assert warning.startswith("Service 'web' is down in every release")
 
 
 def test_a_command_that_may_exit_can_become_a_job(repo):

@@ -41,7 +41,7 @@ def test_open_choices_are_reported_and_their_comments_can_be_enabled(repo):
 
     report = project.create(repo.folder, location="westus", pin=PIN)
 
-    assert (len(report.open_choices), report.backed_up) == (2, [])
+    assert (len(report.open_choices), report.backed_up) == (3, [])
     assert list(report.stacks) == ["dev", "test", "prod"]
     assert "HEALTHCHECK" in str(report.warnings)
     assert "is mounted read-only" in str(report.warnings)
@@ -74,7 +74,7 @@ def test_a_terminal_is_asked_and_the_image_volume_does_not_keep_code(repo, monke
     keyboard, terminal = os.openpty()
     with open(keyboard, "wb", buffering=0) as keys, open(terminal) as stdin:
         monkeypatch.setattr("sys.stdin", stdin)
-        keys.write(b"\n\nbills\n\x04")
+        keys.write(b"\n\nbills\nyes\n\x04")
 
         report = project.create(repo.folder, location="westus", pin=PIN)
 
