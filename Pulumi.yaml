@@ -186,10 +186,11 @@ config:
   defaultsVersion:
     type: integer
     description: >-
-      The version of the default behaviour. New projects use 2. With 2, a failed update restores the previous version of
+      The version of the default behaviour. New projects use 3. With 2, a failed update restores the previous version of
       the service, image tags keep their digests, `variables` override the entries of each `env_file`, the project
       records its state backend, and a deployment to Azure refuses values from untracked files. `restore`, `doctor` and
-      `branch down` are stricter too (docs/upgrade.md).
+      `branch down` are stricter too. With 3, web services also roll out faster, and a worker that crashes after its
+      start fails the release (docs/upgrade.md).
     default: 1
   maxUnavailable:
     type: integer

@@ -260,6 +260,7 @@ class Cluster:
             variables=args.get("variables"),
             secrets=args.get("secrets"),
             site_options=self._site_options,
+            swarm=self._swarm_name,
             disk_name=self._disk_name,
             env_files=args.get("env_files"),
             defaults_version=args.get("defaults_version", defaults.OLDEST),

@@ -55,7 +55,7 @@ class Build:
 
 @dataclasses.dataclass(frozen=True)
 class ImageVolumes:
-    """The `VOLUME` paths that the images of a stack declare."""
+    """The `VOLUME` paths that the images of a stack declare, and their other properties."""
 
     by_service: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     by_image: dict[str, list[str]] = dataclasses.field(default_factory=dict)
@@ -64,6 +64,8 @@ class ImageVolumes:
     """The services whose images could not be read, and so may have more paths."""
     workdirs: dict[str, str] = dataclasses.field(default_factory=dict)
     """The working directory of each pulled image or base image, if it is known."""
+    health_checks: dict[str, dict[str, int]] = dataclasses.field(default_factory=dict)
+    """The timings of the `HEALTHCHECK` of each such image, in nanoseconds by Docker's field."""
     named: list[tuple[str, str]] = dataclasses.field(default_factory=list)
     """The service and path of each anonymous volume that azure-swarm has named."""
 

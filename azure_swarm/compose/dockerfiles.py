@@ -13,7 +13,7 @@ import shlex
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from azure_swarm.compose import conversion, local_folders, model
+from azure_swarm.compose import conversion, errors, local_folders, model, scalars
 
 _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?-([^}$]*))?\})")
 _FLAGS = re.compile(r"^(--\S+\s+)+")
@@ -21,6 +21,12 @@ _FLAGS = re.compile(r"^(--\S+\s+)+")
 _COPY = re.compile(r"(?im)^(COPY|ADD)[ \t]+((?:--\S+[ \t]+)*)((?:.*\\\n)*.+)")
 _FOLDER_COMMAND = re.compile(r"\s*(mkdir|install .*-d|chown|chmod|touch) ")
 _HEREDOC = re.compile(r"""\s<<-?["']?([A-Za-z_]\w*)""")
+_HEALTH_TIMINGS = {
+    "--interval": "Interval",
+    "--timeout": "Timeout",
+    "--start-period": "StartPeriod",
+    "--start-interval": "StartInterval",
+}
 
 
 class Copy(NamedTuple):
@@ -111,6 +117,31 @@ def read_stage(build: conversion.Build) -> Stage:
     except (ValueError, IndexError):
         # The builder reports an invalid Dockerfile.
         return Stage(is_complete=False)
+
+
+def find_health_timings(
+    stage: Stage, by_image: Mapping[str, Mapping[str, int]]
+) -> Mapping[str, int] | None:
+    """Return the timings that an image's `HEALTHCHECK` sets, or None if they are unknown.
+
+    `by_image` has those of the base images. They are in nanoseconds, by Docker's field.
+    """
+    if not stage.health_check:
+        is_from_scratch = not stage.base and stage.is_complete
+        return {} if is_from_scratch else by_image.get(stage.base)
+
+    flags = _FLAGS.match(stage.health_check)
+    timings = {}
+    for flag in flags[0].split() if flags else ():
+        name, _, text = flag.partition("=")
+        if name not in _HEALTH_TIMINGS:
+            continue
+        try:
+            timings[_HEALTH_TIMINGS[name]] = scalars.read_duration(text.strip("\"'"))
+        except errors.Refusal:
+            # The builder reports an invalid Dockerfile.
+            return None
+    return {field: value for field, value in timings.items() if value}
 
 
 def is_copied(project: model.Project, context: pathlib.Path, path: str) -> bool:

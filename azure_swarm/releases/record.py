@@ -88,6 +88,12 @@ class Hold:
         return any(map(self.target.list_restorable, self.rejected))
 
     @property
+    def restores_health_check(self) -> bool:
+        """True if the rollback restored a health check."""
+        restored = map(self.target.list_restorable, self.rejected)
+        return any(versions.HEALTH_CHECK in parts for parts in restored)
+
+    @property
     def is_retriable(self) -> bool:
         """True if the last rollback only undid a failed promotion."""
         newest = self.rejected[0]
@@ -105,7 +111,7 @@ class Hold:
         """
         for rejected in self.rejected:
             restored = self.target.list_restorable(rejected)
-            is_unchanged = restored.keys().isdisjoint(wanted.list_changes(rejected))
+            is_unchanged = restored.keys().isdisjoint(wanted.list_edits(rejected))
             is_reverted = not restored and self.target.has_content(wanted.source)
             if (
                 is_reverted
@@ -126,7 +132,7 @@ class Hold:
         """
         parts = {}
         for rejected in self.rejected:
-            edited = wanted.list_changes(rejected)
+            edited = wanted.list_edits(rejected)
             for part, value in self.target.list_restorable(rejected).items():
                 if part not in edited:
                     parts[part] = value

@@ -25,9 +25,10 @@ PINNED_DIGEST = "IMAGE_DIGEST=pinned"
 """A service with this variable gets the digest of its image as the value."""
 
 BACKEND_PORT = "backend port"
+HEALTH_CHECK = "health check"
 _VARIABLE = "variable "
 _CONFIG = "config "
-_COMMANDS = {"Command": "entrypoint", "Args": "command", "Healthcheck": "health check"}
+_COMMANDS = {"Command": "entrypoint", "Args": "command", "Healthcheck": HEALTH_CHECK}
 RESTORED_FIELDS = (*_COMMANDS, "Env", "Configs", "Image")
 """The fields of a ContainerSpec that a rollback changes."""
 _OTHER_PARTS = {
@@ -121,6 +122,19 @@ class Version:
             changed.append(BACKEND_PORT)
         return changed
 
+    def list_edits(self, other: "Version") -> list[str]:
+        """List the changes that can be a user's fix of another version.
+
+        A health check gains or loses its start interval, together with a longer start period,
+        when `defaultsVersion` or the hosts' engine changes. That fixes nothing.
+        """
+        changes = self.list_changes(other)
+        if self.can_restore(HEALTH_CHECK) and other.can_restore(HEALTH_CHECK):
+            checks = [version.values.get(HEALTH_CHECK, {}) for version in (self, other)]
+            if _differ_only_in_start(*checks):
+                return [part for part in changes if part != HEALTH_CHECK]
+        return changes
+
     def list_changed_values(self, other: "Version") -> set[str]:
         """List the commands, variables and configs that differ."""
         return set(self.list_changes(other)) - {*_OTHER_PARTS.values(), BACKEND_PORT}
@@ -175,6 +189,13 @@ class Version:
             backend_ports=parts.get(BACKEND_PORT, self.backend_ports),
             port_parts=self.port_parts,
         )
+
+
+def _differ_only_in_start(check: ApiObject, other: ApiObject) -> bool:
+    """True if one of two health checks has a start interval, and their other rules are equal."""
+    fields = {*check, *other} - {"StartInterval", "StartPeriod"}
+    is_toggled = ("StartInterval" in check) != ("StartInterval" in other)
+    return is_toggled and all(check.get(field) == other.get(field) for field in fields)
 
 
 def is_same_image(image: str, other: str) -> bool:

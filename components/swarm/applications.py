@@ -20,6 +20,7 @@ from azure_swarm.components.swarm import (
     placement,
     postgres_images,
     release_record,
+    rollout_speed,
     schedules,
     secret_values,
     storage,
@@ -153,6 +154,7 @@ def read(
     variables: secret_values.Variables | None = None,
     secrets: Mapping[str, pulumi.Input[str]] | None = None,
     site_options: built_in.SiteOptions | None = None,
+    swarm: str = "swarm",
     disk_name: str = "volumes",
     env_files: Mapping[str, str] | None = None,
     defaults_version: int = defaults.OLDEST,
@@ -187,6 +189,11 @@ def read(
             pulumi.warn(warning)
         if rules.starts_web_first:
             update_order.start_web_first(own, labelled)
+        if rules.speeds_up_rollouts:
+            engine = images.find_engine(hosts.host_image, hosts.docker_version)
+            probed = rollout_speed.probe_starting_tasks(own, engine)
+            rollout_speed.warn_of_restarts(probed, release_record.read_record(swarm))
+            rollout_speed.update_several_at_once(projects, own, labelled)
         if rules.keeps_container_logs:
             log_retention.keep_logs(applications.models, hosts.cloud_config)
         if env_values.is_deploying_to_azure():

@@ -49,6 +49,7 @@ def read(model: compose.StackSpec, access: Access) -> None:
     images = {stage.base for stage in stages.values() if stage.base}
     found = _recall(images, access.recorded or _read_record("images"))
     result.workdirs.update(_recall(images, _read_record("workdirs")))
+    result.health_checks.update(_recall(images, _read_record("healthChecks")))
     unknown = images if requests.read().pull else images - found.keys()
     # Version 0.3.0 recorded no working directories, which a build with volumes needs.
     incomplete = {
@@ -57,8 +58,16 @@ def read(model: compose.StackSpec, access: Access) -> None:
         if stage.base in found and stage.base not in result.workdirs
         if (stage.volumes or found[stage.base]) and (stage.copies or stage.artifacts)
     }
+    # Version 0.4.0 recorded no health checks, whose timings a compose file's check inherits.
+    incomplete |= {
+        stage.base
+        for key, stage in stages.items()
+        if stage.base in found and stage.base not in result.health_checks
+        if Service(model.services[key]).health_check and not stage.health_check
+    }
     for image, paths in look_up(sorted(unknown | incomplete), access).items():
         result.workdirs[image] = paths["workdir"]
+        result.health_checks[image] = paths["healthCheck"]
         if image in unknown:
             found[image] = paths["volumes"]
 
@@ -76,7 +85,7 @@ def _recall(images: set[str], recorded: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def look_up(images: Sequence[str], access: Access) -> dict[str, Any]:
-    """Return the `volumes` and the `workdir` of each readable image; empty against mocks."""
+    """Return the `volumes`, `workdir` and `healthCheck` of each readable image; none in mocks."""
     if not images or not plugins.is_run_by_pulumi():
         return {}
     plugins.provide()
@@ -114,7 +123,13 @@ def make_record(model: compose.StackSpec) -> dict[str, Any]:
             anonymous[spec["Name"]] = sorted(set(paths) - mounts.index(spec).keys())
     images = {_hash(image): paths for image, paths in found.by_image.items()}
     workdirs = {_hash(image): path for image, path in found.workdirs.items()}
-    return {"images": images, "anonymous": anonymous, "workdirs": workdirs}
+    checks = {_hash(image): check for image, check in found.health_checks.items()}
+    return {
+        "images": images,
+        "anonymous": anonymous,
+        "workdirs": workdirs,
+        "healthChecks": checks,
+    }
 
 
 def may_be_anonymous(service: str, path: str) -> bool:

@@ -25,7 +25,10 @@ def suggest_latest_defaults(rules: defaults.Defaults) -> None:
     command = env_values.make_hints().configure(defaults.SETTING, str(defaults.LATEST))
     edit = wording.find_edit(defaults.SETTING, defaults.LATEST)
     advice = f"{edit}." if edit else f"run: {command}"
-    pulumi.info(f"For safer defaults, such as undoing failed updates, {advice}")
+    example = "undoing failed updates"
+    if rules.restores_failed_updates:
+        example = "failing a release whose worker crashes"
+    pulumi.info(f"For safer defaults, such as {example}, {advice}")
 
 
 def report(model: compose.StackSpec, application: pulumi.Resource) -> None:

@@ -117,12 +117,13 @@ class SwarmInputs(TypedDict):
             inputs.StackDefault(defaults.OLDEST),
         ]
     ]
-    """The version of the default behaviour; default 1. New projects use 2.
+    """The version of the default behaviour; default 1. New projects use 3.
 
     With 2, a failed update restores the previous version of the service, image tags keep
     their digests, `variables` override the entries of each `env_file`, the project records
     its state backend, and a deployment to Azure refuses values from untracked files.
-    `restore`, `doctor` and `branch down` are stricter too (docs/upgrade.md).
+    `restore`, `doctor` and `branch down` are stricter too. With 3, web services also roll out
+    faster, and a worker that crashes after its start fails the release (docs/upgrade.md).
     """
     max_unavailable: NotRequired[
         Annotated[int, validators.at_least(1), inputs.StackDefault(4)]

@@ -14,6 +14,7 @@ from azure_swarm.components.swarm import (
     env_values,
     image_volumes,
     log_retention,
+    rollout_speed,
     secret_values,
     update_order,
 )
@@ -168,6 +169,9 @@ def read(
     update_order.apply_consents(models, hosts=())
     if rules.starts_web_first:
         update_order.start_web_first(models, hosts=())
+    if rules.speeds_up_rollouts:
+        rollout_speed.probe_starting_tasks(models, engine)
+        rollout_speed.update_several_at_once(projects, models, hosts=())
     # This depends on the deployed stack, because a preview environment cannot prepare hosts.
     if log_retention.is_in_use((stack_specs or {}).values()):
         log_retention.set_driver(models)

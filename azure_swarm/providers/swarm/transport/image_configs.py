@@ -16,6 +16,7 @@ from azure_swarm.providers.swarm.transport import image_registry, tags
 
 _Login = Mapping[str, str] | None
 _SECONDS = 5
+_TIMINGS = ("Interval", "Timeout", "StartPeriod", "StartInterval")
 _FAILURES = (
     kit.ResourceError,
     http.client.HTTPException,
@@ -30,7 +31,8 @@ async def list_paths(arguments: kit.Plain) -> kit.Plain:
     """Implement the function `listImagePaths`, which needs no swarm.
 
     It takes `images`, `accounts` (user:password by server) and `authorities` (CA
-    certificates). It returns the `volumes` and the `workdir` of each readable image.
+    certificates). It returns the `volumes`, the `workdir` and the timings of the `healthCheck`
+    of each readable image.
     """
     accounts = arguments.get("accounts") or {}
     authorities = arguments.get("authorities") or ()
@@ -44,9 +46,11 @@ async def list_paths(arguments: kit.Plain) -> kit.Plain:
         config = read(image, login, authorities)
         if config is not None:
             paths = [posixpath.normpath(path) for path in config.get("Volumes") or ()]
+            check = config.get("Healthcheck") or {}
             found[image] = {
                 "volumes": sorted(path for path in paths if path.startswith("/")),
                 "workdir": config.get("WorkingDir") or "/",
+                "healthCheck": {key: check[key] for key in _TIMINGS if check.get(key)},
             }
 
     await asyncio.gather(

@@ -27,17 +27,25 @@ def _list(registry, image, account=_ACCOUNT):
 
 
 def test_the_paths_are_read_only_with_valid_credentials(registry):
-    config = json.dumps(
-        {"config": {"Volumes": {"/data/": {}}, "WorkingDir": "/app"}}
-    ).encode()
+    check = {"Test": ["CMD", "check"], "Interval": 5}
+    fields = {"Volumes": {"/data/": {}}, "WorkingDir": "/app", "Healthcheck": check}
+    config = json.dumps({"config": fields}).encode()
     image = f"db@{registry.add_image('db', b'layer', config=config)}"
 
-    assert _list(registry, image) == {"volumes": ["/data"], "workdir": "/app"}
+    assert _list(registry, image) == {
+        "volumes": ["/data"],
+        "workdir": "/app",
+        "healthCheck": {"Interval": 5},
+    }
     assert _list(registry, image, "nobody:wrong") is None
 
 
 def test_an_image_without_volumes_differs_from_an_unreadable_image(registry):
     registry.add_platforms("web", "1", {"unknown/unknown": b"a", "linux/arm64": b"b"})
 
-    assert _list(registry, "web:1") == {"volumes": [], "workdir": "/"}
+    assert _list(registry, "web:1") == {
+        "volumes": [],
+        "workdir": "/",
+        "healthCheck": {},
+    }
     assert _list(registry, "web:2") is None

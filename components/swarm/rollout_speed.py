@@ -1,0 +1,143 @@
+"""Shortens the rollouts of web services that start their new tasks first.
+
+A task counts as running only once it is healthy, and Docker's first probe waits for a whole
+interval. Swarm also replaces only one task at a time.
+"""
+
+import math
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Any
+
+import pulumi
+
+from azure_swarm import compose, defaults, wording
+from azure_swarm.components.host import plans, present
+from azure_swarm.components.swarm import placement, update_order
+from azure_swarm.compose import dockerfiles
+from azure_swarm.engine_api import Service
+from azure_swarm.releases import record
+
+_SECOND = 10**9
+_ENGINE_TIMINGS = {"Interval": 30 * _SECOND, "Timeout": 30 * _SECOND, "StartPeriod": 0}
+_FIRST_ENGINE_WITH_START_INTERVAL = 25
+_SHARE_AT_ONCE = 0.25
+
+
+def probe_starting_tasks(
+    models: Mapping[str, compose.StackSpec], engine: int | None
+) -> list[str]:
+    """Probe starting tasks every second, and list the names of the services that this changes.
+
+    `engine` is the hosts' major Docker version, or None if it is unknown.
+    """
+    if engine is None or engine < _FIRST_ENGINE_WITH_START_INTERVAL:
+        return []
+    names = []
+    for model in models.values():
+        for key in _list_starting_first(model):
+            timings = _find_timings(model, key)
+            if not timings or "StartInterval" in timings:
+                continue
+            if timings["Interval"] <= _SECOND:
+                continue
+            service = Service(model.services[key])
+            # The engine takes the other fields, including the test, from the image.
+            model.services[key]["TaskTemplate"]["ContainerSpec"]["Healthcheck"] = {
+                **service.health_check,
+                "StartInterval": _SECOND,
+                "StartPeriod": _extend_start_period(timings),
+            }
+            names.append(service.name)
+    return names
+
+
+def warn_of_restarts(names: Collection[str], stored: record.Record) -> None:
+    """Name the given services that the previous state has without a start interval.
+
+    A rollback that has restored a service's health check keeps that check unchanged.
+    """
+    restored = [
+        name for name, hold in stored.holds.items() if hold.restores_health_check
+    ]
+    restarting = [
+        name
+        for name in names
+        if _runs_without_start_interval(name) and name not in restored
+    ]
+    if restarting:
+        pulumi.warn(
+            f"With {wording.spell(defaults.SETTING)} 3, a starting web task is probed every "
+            "second. This changes the health check, which restarts these services: "
+            f"{', '.join(restarting)}. Each new task starts before the old task stops."
+        )
+
+
+def update_several_at_once(
+    projects: Sequence[compose.Project],
+    models: Mapping[str, compose.StackSpec],
+    hosts: Sequence[plans.HostPlan],
+) -> None:
+    """Update a quarter of the replicas at once, unless the compose file sets the pace.
+
+    A service with reservations keeps its pace unless `hosts` are known to have capacity.
+    """
+    planned = placement.plan_services(models, hosts)
+    for project in projects:
+        model = models[project.stack]
+        for key in _list_starting_first(model):
+            spec = model.services[key]
+            service = Service(spec)
+            tasks = math.ceil(service.tasks.low * _SHARE_AT_ONCE)
+            deploy = project.services[key].get("deploy", {})
+            if tasks <= 1 or _sets_pace(deploy.get("update_config")):
+                continue
+            if not update_order.has_capacity(service, planned, tasks):
+                continue
+            spec["UpdateConfig"]["Parallelism"] = tasks
+            rollback = spec.get("RollbackConfig", {})
+            starts_first = rollback.get("Order") == "start-first"
+            if starts_first and not _sets_pace(deploy.get("rollback_config")):
+                rollback["Parallelism"] = tasks
+
+
+def _list_starting_first(model: compose.StackSpec) -> Iterator[str]:
+    """List the web services whose old tasks serve until the new tasks are healthy."""
+    for key in update_order.list_web_services(model):
+        starts_first = update_order.starts_first(model.services[key])
+        if starts_first and update_order.has_health_check(model, key):
+            yield key
+
+
+def _find_timings(model: compose.StackSpec, key: str) -> dict[str, Any]:
+    """Return the timings that the engine uses for a service's health check; empty if unknown.
+
+    The engine takes each timing that the compose file omits from the image.
+    """
+    service = Service(model.services[key])
+    build = model.builds.get(model.built_by.get(key, key))
+    stage = dockerfiles.read_stage(build) if build else dockerfiles.Stage(service.image)
+    own = {field: value for field, value in service.health_check.items() if value}
+    of_image = dockerfiles.find_health_timings(stage, model.image_volumes.health_checks)
+    if of_image is None:
+        return own if own.keys() >= _ENGINE_TIMINGS.keys() else {}
+    return {**_ENGINE_TIMINGS, **of_image, **own}
+
+
+def _extend_start_period(timings: Mapping[str, Any]) -> int:
+    """Return a start period with which failures count no earlier than without a start interval.
+
+    The first failure that counts is that of the first probe after the start period. The probe
+    before it can begin at the end of that period, and last until its timeout.
+    """
+    period = timings["StartPeriod"]
+    last_exempt_probe_end = period + timings["Timeout"] if period else 0
+    return int(last_exempt_probe_end + timings["Interval"])
+
+
+def _sets_pace(policy: Mapping[str, Any] | None) -> bool:
+    return any((policy or {}).get(key) is not None for key in ("parallelism", "delay"))
+
+
+def _runs_without_start_interval(name: str) -> bool:
+    checks = [Service(spec).health_check for spec in present.list_specs(name)]
+    return any("StartInterval" not in check for check in checks)
