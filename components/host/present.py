@@ -69,6 +69,15 @@ def list_docker_versions(name: str) -> Iterator[str]:
             yield state.get("dockerVersion", "")
 
 
+def find_oldest_engine() -> int | None:
+    """Return the lowest major Docker version that the hosts reported, or None without hosts."""
+    texts = [
+        str(state.get("engineVersion")) for state in last_update.list_states(_READY)
+    ]
+    majors = [text.partition(".")[0] for text in texts]
+    return min((int(major) for major in majors if major.isdecimal()), default=None)
+
+
 def has_machine(name: str) -> bool:
     """True if the previous state contains a VM with this name."""
     return bool(last_update.find_states(_MACHINE, name))

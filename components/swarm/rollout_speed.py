@@ -28,8 +28,10 @@ def probe_starting_tasks(
 ) -> list[str]:
     """Probe starting tasks every second, and list the names of the services that this changes.
 
-    `engine` is the hosts' major Docker version, or None if it is unknown.
+    `engine` is the hosts' major Docker version, or None if their image does not determine it.
+    In that case the previous state decides, so the first deployment has no start interval.
     """
+    engine = engine or present.find_oldest_engine()
     if engine is None or engine < _FIRST_ENGINE_WITH_START_INTERVAL:
         return []
     names = []

@@ -4,6 +4,7 @@ import pytest
 import yaml
 
 from azure_swarm import AccessOptions, Cluster, HostOptions, testing
+from azure_swarm.components import last_update
 from azure_swarm.components.swarm import image_volumes
 from azure_swarm.engine_api import Service
 
@@ -126,6 +127,25 @@ def test_other_health_checks_stay_as_written(tmp_path, web, dockerfile, args):
     check = deploy(tmp_path, web, dockerfile, **args).health_check
 
     assert check.keys() <= {"Test", "Interval"}
+
+
+@pytest.mark.parametrize(
+    ("engines", "is_probed"),
+    [([], False), (["28.2.2", "24.0.7"], False), (["28.2.2", "26.1.5+dfsg1"], True)],
+)
+def test_the_running_engines_decide_for_another_host_image(
+    tmp_path, monkeypatch, engines, is_probed
+):
+    hosts = [
+        ("swarm:index:HostReady", {"host": "old", "engineVersion": one})
+        for one in engines
+    ]
+    monkeypatch.setattr(last_update, "read_resources", lambda: hosts)
+    options = HostOptions(host_image="ubuntu-24.04")
+
+    check = deploy(tmp_path, WEB, host_options=options).health_check
+
+    assert ("StartInterval" in check) == is_probed
 
 
 def test_the_start_interval_of_the_compose_file_stays(tmp_path):
