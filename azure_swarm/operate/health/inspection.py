@@ -503,10 +503,11 @@ async def read_logs(
     """Return the last log lines of each task, by task ID. Unreachable nodes provide no logs."""
 
     async def read(task: str) -> tuple[str, list[str]]:
-        output = await _read_log(hosts, manager, task, _LOG_LINES, "|| true")
+        count = explanations.SEARCHED_LINES
+        output = await _read_log(hosts, manager, task, count, "|| true")
         lines = explanations.strip_controls(output).expandtabs().splitlines()
         filled = [line for line in lines if line.strip()]
-        return task, filled[-_LOG_LINES:]
+        return task, explanations.shorten_stack_traces(filled)[-_LOG_LINES:]
 
     return dict(await asyncio.gather(*map(read, tasks)))
 

@@ -1,16 +1,22 @@
 """Explains task failures using container logs and the Docker engines of the tasks' nodes."""
 
 import asyncio
+import itertools
 import json
 import re
 import shlex
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from azure_swarm.engine_api import ApiObject, Task, rollout_status
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
+SEARCHED_LINES = 300
+"""How much of a log to read for a quote. Ruby, Java and Node print the error above its stack."""
 _LOG_LINES = 20
+_KEPT_CALLS = 2
+# A line of a stack trace of Ruby (in two forms), Java, Node, .NET or PHP.
+_CALL = re.compile(r"\s+(from|at) \S|\S+:\d+:in [`'][^']*'$|#\d+ \S")
 _LONGEST_LINE = 500
 _FRAME_HEADER = 8
 # Shorter values, such as 1 or true, appear in many log lines by coincidence.
@@ -188,7 +194,7 @@ async def _quote_log(
     if task is None:
         return ""
 
-    query = {"stdout": "true", "stderr": "true", "tail": str(_LOG_LINES)}
+    query = {"stdout": "true", "stderr": "true", "tail": str(SEARCHED_LINES)}
     try:
         async with asyncio.timeout(_EXPLAIN_SECONDS):
             stream = await client.fetch(f"/tasks/{task['ID']}/logs", query=query)
@@ -199,11 +205,25 @@ async def _quote_log(
 
     text = strip_frames(stream).decode(errors="replace")
     # A secret that was cut off would no longer be recognized.
-    lines = hide_secrets(strip_controls(text), secrets).splitlines()[-_LOG_LINES:]
+    whole = hide_secrets(strip_controls(text), secrets).splitlines()
+    lines = shorten_stack_traces(whole)[-_LOG_LINES:]
     if not lines:
         return ""
     quoted = "".join(f"\n  {line[:_LONGEST_LINE]}" for line in lines)
     return "\nIts log ends with:" + quoted
+
+
+def shorten_stack_traces(lines: Iterable[str]) -> list[str]:
+    """Keep only the first calls of each stack trace, so that a log's tail shows the error."""
+    shortened = []
+    for is_trace, group in itertools.groupby(
+        lines, lambda line: bool(_CALL.match(line))
+    ):
+        run = list(group)
+        if is_trace and len(run) > _KEPT_CALLS + 1:
+            run[_KEPT_CALLS:] = [f"    ... {len(run) - _KEPT_CALLS} more calls"]
+        shortened += run
+    return shortened
 
 
 def strip_frames(stream: bytes) -> bytes:
