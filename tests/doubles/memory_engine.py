@@ -96,7 +96,8 @@ class Engine:
     ) -> bytes:
         """Return the log of a task."""
         await asyncio.sleep(0)
-        return self._leading_swarm().objects.read_log(path.split("/")[2])
+        tail = int((query or {}).get("tail", 0))
+        return self._leading_swarm().objects.read_log(path.split("/")[2], tail)
 
     def _answer(
         self, method: str, path: str, query: Mapping[str, str], body: Any, auth: Any

@@ -128,9 +128,13 @@ class Objects:
         secret_id = command.rstrip("'").rsplit("/", 1)[1]
         return f"{hashlib.sha256(self.contents[secret_id]).hexdigest()}  {secret_id}\n"
 
-    def read_log(self, task_id: str) -> bytes:
-        """Return the log of a task in the engine's frames."""
-        text = self.logs.get(self.tasks[task_id]["Spec"]["ContainerSpec"]["Image"], b"")
+    def get_log(self, task_id: str) -> bytes:
+        """Return all that a task has logged."""
+        return self.logs.get(self.tasks[task_id]["Spec"]["ContainerSpec"]["Image"], b"")
+
+    def read_log(self, task_id: str, tail: int = 0) -> bytes:
+        """Return the log of a task, or its last `tail` lines, in the engine's frames."""
+        text = b"".join(self.get_log(task_id).splitlines(keepends=True)[-tail:])
         return b"\x01\0\0\0" + len(text).to_bytes(4, "big") + text if text else b""
 
     def _list(

@@ -256,6 +256,23 @@ def test_a_task_that_fails_pauses_the_update(swarm):
     wait_for(swarm, lambda: _read_status(swarm, service) == "paused")
 
 
+def test_a_task_that_fails_after_the_monitor_period_pauses_no_update(swarm):
+    service = create(swarm, make_spec("web"))
+    _wait_for_task(swarm, service)
+    command = ["sh", "-c", "sleep 4; exit 1"]
+
+    update(
+        swarm,
+        f"/services/{service}",
+        lambda spec: spec["TaskTemplate"]["ContainerSpec"].update(Command=command),
+    )
+
+    wait_for(
+        swarm, lambda: rollout_status.list_in(list_tasks(swarm, service), "failed")
+    )
+    assert _read_status(swarm, service) == "completed"
+
+
 def _create_with_rollback(swarm, name, order="stop-first", command="", **template):
     spec = make_spec(name, command=command, **template)
     spec["UpdateConfig"] |= {"FailureAction": "rollback", "Order": order}

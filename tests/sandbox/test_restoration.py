@@ -93,6 +93,27 @@ def test_the_previous_version_runs_and_a_revert_restarts_nothing(engine, name, u
     assert _list_wanted_tasks(engine, state) == restored
 
 
+def _make_worker(command):
+    spec = contract_swarm.make_spec("worker", command=command)
+    inputs = {"name": spec.pop("Name"), "spec": spec, "timeoutSeconds": 60}
+    return inputs | {"watchSeconds": 10}
+
+
+@pytest.mark.long
+def test_a_watched_worker_may_exit_with_0_but_not_crash(engine):
+    state = _deploy(engine, _make_worker("sleep 600") | {"watchSeconds": 0})
+    crashing = _make_worker("sleep 5; echo KeyError; exit 1")
+
+    with pytest.raises(
+        kit.InitializationFailed, match=r"(?s)crashed.*KeyError.*was restored"
+    ):
+        _deploy(engine, crashing, state)
+    _deploy(engine, _make_worker("sleep 5; exit 0"), state)
+
+    tasks = contract_swarm.list_tasks(engine, state["serviceId"])
+    assert "complete" in {task["Status"]["State"] for task in tasks}
+
+
 @pytest.mark.long
 def test_a_healthy_task_survives_an_earlier_update_that_was_not_restored(engine):
     update = {"Order": "start-first"}

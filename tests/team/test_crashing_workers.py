@@ -1,13 +1,15 @@
 """A worker that crashes while it loads fails the release."""
 
 import datetime
+import re
 import types
+from unittest import mock
 
 import pytest
 
 from azure_swarm.engine_api import Service
 from azure_swarm.operate.health import inspection
-from tests.doubles import virtual_time
+from tests.doubles import memory_services, virtual_time
 from tests.team import notes
 from tests.team.lab import FAST, WEB
 
@@ -113,17 +115,20 @@ def test_a_rollback_does_not_wait_for_a_watch(fast_lab):
     assert time_command(ada, "rollback --yes") < 20
 
 
-def test_a_promoted_worker_is_watched(fast_lab):
-    script = "${SCRIPT}"
-    ada = fast_lab.start(
-        {"worker": worker(script)}, {".env": "SCRIPT=work"}, ("test", "prod")
-    )
+def start_promoted(lab, services):
+    """Promote v1, and release v2 to `test`. `SCRIPT` then crashes only in `prod`."""
+    ada = lab.start(services, {".env": "SCRIPT=work"}, ("test", "prod"))
     for stack in ("test", "prod"):
         ada.set(stack, variables={"SCRIPT": "work"})
     ada.release("v1", "test")
     ada.must("promote --from test -s prod --yes")
     ada.set("prod", variables={"SCRIPT": _CRASHES})
     ada.release("v2", "test")
+    return ada
+
+
+def test_a_promoted_worker_is_watched(fast_lab):
+    ada = start_promoted(fast_lab, {"worker": worker("${SCRIPT}")})
 
     promoted = ada.run("promote --from test -s prod --yes")
 
@@ -148,3 +153,120 @@ def test_a_worker_of_a_preview_environment_is_watched(lab):
 
     assert updated.code
     assert "a new task crashed within 20 s" in updated.text
+
+
+# The slow rollout of `web` keeps the update running until the worker has crashed repeatedly.
+_SLOW = {"build": "web", "deploy": {"update_config": {"monitor": "90s"}}}
+_FAILING = (
+    "The update was applied, but service notes_worker is failing; "
+    "tasks report: task: non-zero exit (1)."
+)
+_ROLLBACK = "To return to release 1, run 'azure-swarm rollback"
+
+
+def change_late(ada, script, **keys):
+    """Change `web`, and give the worker a script that the update does not watch."""
+    ada.code("v2")
+    change(ada, web=_SLOW, worker=worker(script, deploy=FAST, **keys))
+
+
+@pytest.mark.parametrize(("version", "code"), [(3, 1), (2, 0)])
+def test_a_late_crash_is_quoted_and_the_advised_rollback_ends_it(
+    fast_lab, version, code
+):
+    ada = start(fast_lab, {"web": _SLOW, "worker": worker()}, defaultsVersion=version)
+    change_late(ada, _CRASHES)
+
+    updated = ada.run("up --yes --json")
+    rollback = re.search(r"release 1, run 'azure-swarm (.*?)'", updated.text)[1]
+    rolled_back = ada.must(f"{rollback} --yes", cloud=None)
+
+    assert updated.code == code
+    assert _FAILING in updated.text
+    assert updated.json.get("error") == (_FAILING if code else None)
+    assert rolled_back.last.startswith("Healthy. Release 1,")
+    assert read_script(fast_lab) == "work"
+
+
+def test_the_quote_has_the_error_of_a_backtrace_but_no_secret(fast_lab):
+    keys = {"environment": {"TOKEN": "${TOKEN}"}, "secrets": ["key"]}
+    services = {"web": _SLOW, "worker": worker(_CRASHES, deploy=FAST, **keys)}
+    secrets = {"key": {"file": "key.txt"}}
+    ada = fast_lab.start(services, {"key.txt": "from-a-file\n"}, secrets=secrets)
+    ada.must("pulumi config set -s dev --secret --path variables.TOKEN from-a-setting")
+    ada.git("add", "--force", "key.txt")
+    ada.commit()
+    error = "app.rb:3:in 'boot': from-a-file or from-a-setting is invalid (KeyError)\n"
+    log = (error + "\tfrom lib.rb:9:in 'load'\n" * 80).encode()
+
+    with mock.patch.object(memory_services.Objects, "get_log", return_value=log):
+        first = ada.run("up --yes")
+
+    assert first.code == 1
+    assert "'boot': [secret] or [secret] is invalid (KeyError)" in first.text
+    assert "from-a-" not in first.text
+    assert "rollback" not in first.text
+
+
+def test_a_rollback_is_not_advised_for_a_service_that_it_would_keep(fast_lab):
+    ada = start(fast_lab, {"web": _SLOW})
+    change_late(ada, _CRASHES)
+
+    updated = ada.run("up --yes")
+
+    assert updated.code == 1
+    assert _FAILING in updated.text
+    assert "rollback" not in updated.text
+
+
+def test_a_rollback_is_not_advised_after_the_first_release(fast_lab):
+    ada = fast_lab.start({"web": _SLOW, "worker": worker(deploy=FAST)})
+    ada.code("broken")
+    assert ada.run("up --yes").code
+    change_late(ada, _CRASHES)
+
+    updated = ada.run("up --yes")
+
+    assert _FAILING in updated.text
+    assert "rollback" not in updated.text
+
+
+def test_an_untouched_service_and_a_fixed_service_fail_no_update(fast_lab):
+    services = {
+        "web": _SLOW,
+        "worker": {**worker(_CRASHES, deploy=FAST), "build": "api"},
+    }
+    ada = fast_lab.start(services, notes.make_context("api"))
+    ada.commit()
+    assert ada.run("up --yes").code == 1
+
+    untouched = ada.release("v2")
+    change(ada, web=_SLOW, worker=worker(deploy=FAST))
+    fixed = ada.must("up --yes")
+
+    assert "Not healthy: task notes_worker.1 keeps restarting" in untouched.text
+    assert "is failing" not in untouched.text
+    assert fixed.last.startswith("Healthy.")
+
+
+def test_tasks_that_exit_with_0_fail_no_update(fast_lab):
+    ada = start(fast_lab, {"web": _SLOW, "worker": worker()})
+    change_late(ada, "sleep 8; exit 0")
+
+    updated = ada.must("up --yes")
+
+    assert "keeps restarting: it has ended" in updated.text
+    assert "is failing" not in updated.text
+
+
+def test_a_late_crash_fails_a_promotion(fast_lab):
+    services = {"web": _SLOW, "worker": worker("${SCRIPT}", deploy=FAST)}
+    ada = start_promoted(fast_lab, services)
+
+    promoted = ada.run("promote --from test -s prod --yes")
+    ada.must("rollback -s prod --yes")
+
+    assert promoted.code == 1
+    assert _FAILING in promoted.text
+    assert f"{_ROLLBACK} -s prod" in promoted.last
+    assert read_script(fast_lab, "prod") == "work"

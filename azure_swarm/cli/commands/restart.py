@@ -43,7 +43,7 @@ def run(stack: Stack, service: str) -> int:
         rest = "the job continues to run"
         result = f"The run of {name} has succeeded."
     deployed = state.find_service(stack.export, name)
-    secrets = _list_secrets(stack, name)
+    secrets = state.list_service_secrets(stack.export, name)
 
     async def restart(client: SwarmClient) -> None:
         if is_scheduled:
@@ -73,10 +73,3 @@ def _refuse_suspended(stack: Stack, service: Service) -> None:
         raise operate.ToolError(
             f"Job {service.name} {cause}, so it does not run.{advice}"
         )
-
-
-def _list_secrets(stack: Stack, name: str) -> list[str]:
-    """List a service's secret values, which a quoted log must not show."""
-    services = state.list_current(stack.export, "swarm:index:Service")
-    own = [service for service in services if service["inputs"]["name"] == name]
-    return state.list_secret_texts(own)

@@ -8,6 +8,7 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.operate import settings_files, terminal
+from azure_swarm.operate.deployment import failing_services
 from azure_swarm.operate.display import runners
 from azure_swarm.operate.health import deployed, status
 from azure_swarm.operate.hosts import data_guard
@@ -86,12 +87,30 @@ def show_success(
     print(_count_changes(report))
     terminal.show(f"Took {time.monotonic() - started:.0f} s.")
 
-    code = conclude(stack, "update")
-    if code and _has_updated_services(report):
+    error = "\n".join(_conclude_update(stack, report))
+    code = 1 if error else 0
+    return Outcome(code, report.changes, released, _list_urls(stack), error)
+
+
+def _conclude_update(stack: Stack, report: pulumi_cli.Report) -> list[str]:
+    """End an applied update with the verdict and advice, and list the reasons to exit with 1."""
+    failures = []
+    is_serving = True
+    for cluster in stack.list_chosen():
+        seen = deployed.show_cluster(cluster, _RESPONSE_SECONDS)
+        is_serving &= deployed.is_serving(seen)
+        failures += failing_services.examine(cluster, seen, report)
+
+    errors = [failure.error for failure in failures if failure.fails_command]
+    if not is_serving:
+        errors.insert(0, _URL_FAILS.format("update"))
+        terminal.say(errors[0])
+    for failure in failures:
+        terminal.say(f"{failure.error}\n{failure.advice}".rstrip())
+    if not is_serving and not failures and _has_updated_services(report):
         rollback = stack.hints.make("rollback")
         terminal.say(f"'{rollback}' returns to the previous release.")
-    error = _URL_FAILS.format("update") if code else ""
-    return Outcome(code, report.changes, released, _list_urls(stack), error)
+    return errors
 
 
 def conclude(stack: Stack, noun: str) -> int:

@@ -60,10 +60,12 @@ def show_verdict(stack: Stack) -> None:
 
 def wait_and_show(stack: Stack, seconds: float) -> int:
     """Wait until ports and sites respond, and show the verdict. Return 1 if one of them fails."""
-    return max(_show_cluster(cluster, seconds) for cluster in stack.list_chosen())
+    observations = [show_cluster(cluster, seconds) for cluster in stack.list_chosen()]
+    return 0 if all(map(is_serving, observations)) else 1
 
 
-def _show_cluster(stack: Stack, seconds: float) -> int:
+def show_cluster(stack: Stack, seconds: float) -> Observation:
+    """Wait until one cluster's ports and sites respond, show its verdict, and return the basis."""
     outputs = read_status(stack)
     started = time.monotonic()
     answers = operate.run(endpoints.probe_all(outputs.urls, seconds))
@@ -83,9 +85,10 @@ def _show_cluster(stack: Stack, seconds: float) -> int:
     if survey:
         parts.append(site_checks.make_curl_commands(survey))
     if seen.desired.nodes:
-        parts.append(verdicts.make(inspection.add_releases(stack, seen)).make_text())
+        seen = inspection.add_releases(stack, seen)
+        parts.append(verdicts.make(seen).make_text())
     terminal.say("\n\n".join(filter(None, parts)))
-    return 0 if is_serving(seen) else 1
+    return seen
 
 
 def _is_settling(seen: Observation) -> bool:

@@ -3,7 +3,7 @@
 Earlier checks look for the reasons, so these findings are usually their symptoms.
 """
 
-from azure_swarm.engine_api import Service, automation, rollout_status
+from azure_swarm.engine_api import Service, Task, automation, rollout_status
 from azure_swarm.operate import messages
 from azure_swarm.operate.health import causes, failed_releases
 from azure_swarm.operate.health.observations import (
@@ -44,6 +44,28 @@ def list_failing(observation: Observation, swarm: Swarm) -> list[str]:
         service["ID"]
         for service in failed_releases.list_expected(observation)
         if service["ID"] in looping or _find_problem(observation, swarm, service)
+    ]
+
+
+def list_failed_tasks(observation: Observation, service: Plain) -> list[Plain]:
+    """List the tasks of a service's current version whose failure the verdict reports.
+
+    A task counts if it was the last to end in its slot, and the slot has not recovered.
+    """
+    swarm = observation.swarm
+    if swarm is None or service["ID"] not in list_failing(observation, swarm):
+        return []
+    name = Service(service).name
+    ended = rollout_status.list_in(swarm.list_tasks(name), *rollout_status.ENDED_STATES)
+    loops = swarm.list_restart_loops(observation.now).values()
+    looping = {tasks[0]["ID"] for tasks in loops}
+    running = {Task(task).slot for task in swarm.list_running(name)}
+    return [
+        task
+        for slot, task in rollout_status.find_latest(ended).items()
+        if Task(task).state in rollout_status.FAILED_STATES
+        and rollout_status.runs_wanted(service, task)
+        and (slot not in running or task["ID"] in looping)
     ]
 
 

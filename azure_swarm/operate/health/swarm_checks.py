@@ -507,7 +507,8 @@ def check_restart_loops(observation: Observation, swarm: Swarm) -> list[Finding]
         if len(ended) == 1:
             what = f"Task {slot} has exited soon after its start."
 
-        if _began_with_update(swarm.list_tasks(name), ended):
+        is_new = _began_with_update(swarm.list_tasks(name), ended)
+        if is_new and not observation.releases.runs_first_release(name):
             spec = swarm.specs[name]
             rollback, caution = failed_releases.suggest_rollback(observation, spec)
             why += f" If the latest release has caused this, '{rollback}' undoes it.{caution}"

@@ -33,6 +33,13 @@ class LiveReleases:
     command: str = ""
     """The command that deploys a complete release."""
 
+    def runs_first_release(self, service: str) -> bool:
+        """True if a service runs its application's first release, which no rollback can undo."""
+        application = record.get_application(service)
+        release = self.by_application.get(application)
+        is_first = release is not None and release.previous.get(application) == 0
+        return is_first and service not in self.modified
+
 
 def read(stack: Stack, survey: surveys.Survey) -> LiveReleases:
     """Compare the release record with a swarm, or raise a `ToolError` if it is unreadable."""

@@ -4,6 +4,7 @@ An `export` is the parsed JSON of `pulumi stack export`, or None if the stack do
 exist.
 """
 
+import base64
 import copy
 import dataclasses
 import json
@@ -21,6 +22,7 @@ _Inputs = Mapping[str, Any]
 
 _NODE = "swarm:index:SwarmNode"
 _SERVICE = "swarm:index:Service"
+_SECRET_FILE = "swarm:index:Secret"
 _READY = "swarm:index:HostReady"
 _SOFTWARE = "swarm:index:HostSoftware"
 _OPERATORS = "swarm:index:HostOperators"
@@ -575,6 +577,17 @@ def list_secret_texts(value: Any) -> list[str]:
     found: list[Any] = []
     _replace_secrets(value, lambda secret: found.append(_open_secret(secret)))
     return [text for text in found if isinstance(text, str)]
+
+
+def list_service_secrets(export: _Export | None, name: str) -> list[str]:
+    """List the values that a quote from a service's log must hide, including secret files."""
+    services = list_current(export, _SERVICE)
+    own = [service for service in services if service["inputs"]["name"] == name]
+    encoded = list_secret_texts(
+        [one.get("data") for one in _list_inputs(export, _SECRET_FILE)]
+    )
+    files = [base64.b64decode(data).decode(errors="replace") for data in encoded]
+    return [*list_secret_texts(own), *files]
 
 
 def conceal(value: Any) -> Any:

@@ -9,6 +9,7 @@ from azure_swarm.operate.health import (
     deployed,
     doctor,
     inspection,
+    replica_checks,
     swarm_checks,
     verdicts,
 )
@@ -87,6 +88,36 @@ def test_a_restart_loop_is_not_healthy(tasks):
 @pytest.mark.parametrize("tasks", _STABLE.values(), ids=_STABLE)
 def test_past_failures_are_not_a_restart_loop(tasks):
     assert doctor.run_checks(observe(tasks)) == []
+
+
+def list_failed(tasks):
+    seen = observe(tasks)
+    (service,) = seen.swarm.services
+    return replica_checks.list_failed_tasks(seen, service)
+
+
+_WAITING = task("ready", 2, 2)
+_FAILING = {**_LOOPS, "one late failure": [*fail(1, after=100, ago=2), _WAITING]}
+_BLAMELESS = {
+    **_STABLE,
+    "the previous version failed": [*fail(3, after=6, ago=2, Spec=_OTHER), _WAITING],
+    "moved after a failure": [
+        *fail(1, after=6, ago=100),
+        task("shutdown", 100, 2),
+        _WAITING,
+    ],
+    "exits with 0": [task("complete", 8, 2), _WAITING],
+}
+
+
+@pytest.mark.parametrize("tasks", _FAILING.values(), ids=_FAILING)
+def test_the_last_failed_task_counts_against_an_update(tasks):
+    assert list_failed(tasks) == tasks[:1]
+
+
+@pytest.mark.parametrize("tasks", _BLAMELESS.values(), ids=_BLAMELESS)
+def test_other_ended_tasks_do_not_count_against_an_update(tasks):
+    assert list_failed(tasks) == []
 
 
 def test_a_single_failure_is_not_called_a_loop():

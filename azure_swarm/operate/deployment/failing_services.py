@@ -1,0 +1,69 @@
+"""Explains the services that a successful update has changed, and whose tasks now fail."""
+
+import dataclasses
+from collections.abc import Sequence
+
+from azure_swarm import operate
+from azure_swarm.engine_api import ApiObject, Service, databases, rollout_status
+from azure_swarm.operate.health import failed_releases, replica_checks
+from azure_swarm.operate.health.observations import Observation
+from azure_swarm.operate.releases import rollback_plans
+from azure_swarm.operate.stack import pulumi_cli, release_state, state
+from azure_swarm.operate.stacks import Stack
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.services import explanations
+
+
+@dataclasses.dataclass(frozen=True)
+class Failure:
+    """A changed service with failing tasks."""
+
+    error: str
+    advice: str
+    """How to roll back; empty if that is not possible."""
+    fails_command: bool
+    """Whether the command exits with 1, which it does from `defaultsVersion` 3."""
+
+
+def examine(
+    stack: Stack, seen: Observation, report: pulumi_cli.Report
+) -> list[Failure]:
+    """Describe each service of a cluster that an update has changed, if its tasks fail."""
+    changed = {change.urn for change in report.changes}
+    entries = release_state.index_services(stack.export)
+    failures = []
+    for service in seen.swarm.services if seen.swarm else ():
+        name = Service(service).name
+        if name not in entries or entries[name]["urn"] not in changed:
+            continue
+        if tasks := replica_checks.list_failed_tasks(seen, service):
+            failure = Failure(
+                _describe(stack, name, tasks),
+                _suggest_rollback(stack, seen, service["Spec"]),
+                # Only the state shows the `defaults_version` of a custom program.
+                fails_command="watchSeconds" in entries[name]["inputs"],
+            )
+            failures.append(failure)
+    return failures
+
+
+def _describe(stack: Stack, name: str, tasks: Sequence[ApiObject]) -> str:
+    """Quote the errors of a service's failed tasks, and the end of a task's log."""
+    secrets = state.list_service_secrets(stack.export, name)
+    errors = explanations.hide_secrets(rollout_status.quote_errors(tasks), secrets)
+    cause = stack.ask_swarm(lambda client: explanations.explain(client, tasks, secrets))
+    return f"The update was applied, but service {name} is failing{errors}.{cause}"
+
+
+def _suggest_rollback(stack: Stack, seen: Observation, spec: ApiObject) -> str:
+    """Return the advice to roll back, or "" if a rollback would not change the service."""
+    name = spec["Name"]
+    named = [name] if databases.is_database(spec) else []
+    try:
+        step = rollback_plans.Planner(stack).plan("", "", named).steps.get(name)
+    except (operate.ToolError, kit.ResourceError):
+        return ""
+    if step is None:
+        return ""
+    command, caution = failed_releases.suggest_rollback(seen, spec)
+    return f"To return to release {step.release.number}, run '{command}'.{caution}"
