@@ -3,13 +3,18 @@
 `team.py` describes the recorded history.
 """
 
+import re
+
 import pytest
 
+from azure_swarm.engine_api import Service
 from tests.team import notes
 from tests.team.lab import Lab
 from tests.upgrade import releases, team
 
 VOLUMES = {"notes_db": "notes_db.data", "notes_files": "notes_files.uploads"}
+WITH_VERSION_2 = "edb76f0"
+SECOND = 10**9
 
 
 def list_cases(in_ci):
@@ -43,6 +48,14 @@ def list_tasks(lab, stack):
 
 def get_variables(lab, stack):
     return lab.specs(stack)["notes_web"]["TaskTemplate"]["ContainerSpec"]["Env"]
+
+
+def list_restarted(lab, stack, tasks):
+    return [name for name, now in list_tasks(lab, stack).items() if now != tasks[name]]
+
+
+def read_web(lab, stack):
+    return Service(lab.specs(stack)["notes_web"])
 
 
 def test_the_latest_release_has_a_recorded_history():
@@ -87,3 +100,41 @@ def test_the_next_release_reaches_prod_with_its_data_and_can_be_rolled_back(lab,
     bob.must("rollback 1 -s prod --yes")
 
     assert lab.running("prod")["web"] == "v1"
+
+
+@pytest.mark.parametrize("bob", [WITH_VERSION_2], indirect=True)
+def test_version_3_previews_its_restart_and_keeps_the_promotion(lab, bob):
+    tasks = list_tasks(lab, "prod")
+    bob.set("prod", defaultsVersion=3)
+
+    result = bob.must("up -s prod", answer="yes")
+
+    preview = " ".join(result.asked[0].split())
+    assert re.findall(r"(?:Restart|Run) service (\w+)", preview) == ["notes_web"]
+    assert re.search("With defaultsVersion 3, .* these services: notes_web[.]", preview)
+    assert list_restarted(lab, "prod", tasks) == ["notes_web"]
+    web = read_web(lab, "prod")
+    # A quarter of five replicas is rounded up.
+    assert (web.health_check["StartInterval"], web.update["Parallelism"]) == (SECOND, 2)
+    assert (lab.running("prod")["web"], bob.builds) == ("v2", [])
+    assert "No changes" in bob.must("preview -s prod").text
+
+
+@pytest.mark.parametrize("bob", [WITH_VERSION_2], indirect=True)
+def test_version_3_keeps_a_rollback_and_its_health_check_until_the_fix(lab, bob):
+    tasks = list_tasks(lab, "test")
+    bob.set("test", defaultsVersion=3)
+
+    result = bob.must("up -s test --yes")
+
+    assert list_restarted(lab, "test", tasks) == []
+    assert "restarts these services" not in " ".join(result.text.split())
+    assert {"web": "v3", "worker": "v3"}.items() <= lab.running("test").items()
+    assert read_web(lab, "test").health_check["Interval"] == 20 * SECOND
+    assert "notes_web is rolled back to release 3" in bob.must("releases -s test").text
+
+    bob.release("v5", "test")
+
+    check = read_web(lab, "test").health_check
+    assert (check["Interval"], check["StartInterval"]) == (10 * SECOND, SECOND)
+    assert lab.running("test")["web"] == "v5"
