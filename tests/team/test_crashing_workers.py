@@ -108,6 +108,19 @@ def test_raising_the_version_changes_no_worker_and_keeps_a_rollback(fast_lab):
     assert seconds < 5
 
 
+@pytest.mark.long
+def test_the_watch_of_a_raised_version_is_no_drift_and_applies_to_the_next_release(lab):
+    ada = start(lab, {"worker": worker()}, defaultsVersion=2)
+    ada.set("dev", defaultsVersion=3)
+
+    raised = ada.must("up --yes")
+    ada.must("drift")
+    change(ada, worker=worker(_CRASHES))
+
+    assert "notes_worker" not in raised.text
+    assert _RESTORED in ada.run("up --yes").text
+
+
 def test_a_rollback_does_not_wait_for_a_watch(fast_lab):
     ada = start(fast_lab, {"worker": worker()})
     ada.release("v2")
