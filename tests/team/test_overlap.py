@@ -24,7 +24,8 @@ OVERRIDE = "deploy/compose.override.yaml"
 
 def count_fewest_tasks(lab, checkout, command):
     """Run a command, and return the fewest tasks of `web` that served at any time."""
-    stop, counts = memory_tasks._stop, []
+    stop = memory_tasks._stop
+    counts = []
 
     def stop_and_count(task):
         stop(task)
