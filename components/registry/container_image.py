@@ -93,7 +93,10 @@ class ContainerImageArgs(TypedDict):
     A platform in `options` takes precedence.
     """
     after: NotRequired["ContainerImage"]
-    """An image that is pushed first, so that common layers are sent once; default none."""
+    """An image that is pushed first, so that common layers are sent once; default none.
+
+    If it has the same build inputs, it is also built first, and this build reuses its layers.
+    """
 
 
 class ContainerImage(pulumi.ComponentResource):
@@ -151,6 +154,9 @@ class ContainerImage(pulumi.ComponentResource):
         registry = args["registry"]
         repository = args["repository"]
         push_server = registry.push_login["serveraddress"]
+        earlier = [args["after"]] if "after" in args else []
+        # Concurrent builds would miss the cache, and give the same files different layers.
+        twins = [image._built for image in earlier if image.content_hash == content]
         built = docker.RemoteImage(
             f"{name}-build",
             name=pulumi.Output.concat(push_server, "/", repository, ":", content),
@@ -168,6 +174,7 @@ class ContainerImage(pulumi.ComponentResource):
                 parent=self,
                 provider=registry.docker,
                 custom_timeouts=_TIMEOUTS,
+                depends_on=pulumi.Output.from_input(failures.list_succeeded(twins)),
                 hooks=pulumi.ResourceHookBinding(
                     on_error=[pulumi.ErrorHook(f"{name}-log", show_log)]
                 ),
@@ -178,12 +185,13 @@ class ContainerImage(pulumi.ComponentResource):
                 replacement_trigger=args.get("platform"),
             ),
         )
+        self._built: docker.RemoteImage = built
         if plugins.is_run_by_pulumi() and not pulumi.runtime.is_dry_run():
             # Pulumi waits for every output.
             self._progress: pulumi.Output[None] = pulumi.Output.from_input(
                 build_logs.follow(log, built, self)
             )
-        earlier = [args["after"].pushed] if "after" in args else []
+        pushes = [image.pushed for image in earlier]
         self.pushed = docker.RegistryImage(
             f"{name}-push",
             name=built.name,
@@ -194,7 +202,7 @@ class ContainerImage(pulumi.ComponentResource):
                 parent=self,
                 provider=registry.docker,
                 custom_timeouts=_TIMEOUTS,
-                depends_on=pulumi.Output.from_input(failures.list_succeeded(earlier)),
+                depends_on=pulumi.Output.from_input(failures.list_succeeded(pushes)),
             ),
         )
         self.digest = self.pushed.sha256_digest
