@@ -458,6 +458,8 @@ class Mocks(mocks.Mocks):
             return dict(self._answers[args.token]), []
         if args.token == "swarm:index:inspectImage":
             return {"digest": "", "missing": False}, []
+        if args.token == "swarm:index:startPulls":
+            return {}, []
         if args.token == "azure-native:authorization:getClientConfig":
             keys = ("tenantId", "subscriptionId", "clientId", "objectId")
             return dict.fromkeys(keys, catalogue.SUBSCRIPTION), []

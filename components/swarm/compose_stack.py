@@ -628,6 +628,8 @@ class ComposeStack(pulumi.ComponentResource):
             modes = {False: spec["Mode"], True: one_off_jobs.scale(spec["Mode"], 0)}
             hidden["spec"]["Mode"] = is_suspended.apply(modes.get)
         self.services[service] = sdk.Service(name, hidden, options)
+        if needed or earlier:
+            self._images.pull_early(service, wanted, hidden, nodes)
         if record.get_application(spec["Name"]) not in record.BUILT_IN:
             update.services[spec["Name"]] = release_record.DeclaredService(
                 resource=self.services[service],

@@ -64,7 +64,8 @@ class ServiceImages:
         self._update = self._cluster.update
         self._child = pulumi.ResourceOptions(parent=stack)
         self._observed: dict[str, pulumi.Output[Mapping[str, str]]] = {}
-        self._first_build: container_image.ContainerImage | None = None
+        # The first image of each group of services with the same build, in order.
+        self._first_builds: dict[str, container_image.ContainerImage] = {}
         self._built = {
             service: self._copy(service) or self._build(service)
             for service in self._model.builds
@@ -152,6 +153,35 @@ class ServiceImages:
         if not wanted.is_private:
             return wanted.source, self._find_login(wanted.source)
         return self._reuse(service, wanted), self._args["registry"].pull_login
+
+    def pull_early(
+        self,
+        service: str,
+        wanted: Wanted,
+        args: sdk.ServiceArgs,
+        nodes: pulumi.Output[Any],
+    ) -> None:
+        """Let hosts pull a deployed service's new image as soon as the image and `nodes` exist.
+
+        Pulumi calls the provider for the service itself only after its dependencies, such as a
+        migration, have finished.
+        """
+        deployed = self.get_deployed(service).image
+        if not deployed or pulumi.runtime.is_dry_run():
+            return
+
+        async def start(known: Mapping[str, Any]) -> None:
+            if wanted.follows_tag or Service(known["spec"]).image != deployed:
+                arguments = {
+                    "name": known["name"],
+                    "spec": pulumi.Output.secret(known["spec"]),
+                    "registryAuth": pulumi.Output.secret(known["registry_auth"]),
+                }
+                options = pulumi.InvokeOptions(provider=self._cluster.provider)
+                token = "swarm:index:startPulls"
+                await pulumi.runtime.invoke_async(token, arguments, options)
+
+        nodes.apply(lambda _: pulumi.Output.from_input(args)).apply(start)
 
     def find_recorded(self, service: str) -> str | None:
         """Return the `tag@digest` that a service last ran for its current image tag, or None."""
@@ -390,10 +420,12 @@ class ServiceImages:
         }
         if self._cluster.platform:
             args["platform"] = self._cluster.platform
-        if self._first_build is not None:
-            # The images of an application usually share a base, which only the first
-            # push has to send.
-            args["after"] = self._first_build
+        group = self.get_group(service)
+        if self._first_builds:
+            # Only the first push has to send common layers. Images with the same build share
+            # all layers, and the other images of an application usually share a base.
+            first = next(iter(self._first_builds.values()))
+            args["after"] = self._first_builds.get(group, first)
 
         # The release record does not have the images of our own applications.
         is_lost = self._model.name in record.BUILT_IN and not self.find_kept(service)
@@ -405,7 +437,7 @@ class ServiceImages:
                 return Wanted(running, "", "")
 
         image = build_sources.declare(name, args, self._child, self._model.files)
-        self._first_build = self._first_build or image
+        self._first_builds.setdefault(group, image)
 
         def find_source(triggers: Any) -> Any:
             # With `--target`, the pushed image may be that of an earlier update.

@@ -7,6 +7,7 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
+from azure_swarm.engine_api import names
 from azure_swarm.providers.swarm.transport import ssh_hosts
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
 from tests.doubles import memory_swarm, virtual_time
@@ -43,6 +44,7 @@ class Engine:
         query: Mapping[str, str] | None = None,
         body: Any = None,
         registry_auth: Mapping[str, str] | None = None,
+        seconds: float | None = None,
     ) -> Any:
         """Answer like the Engine API."""
         await asyncio.sleep(0)
@@ -58,6 +60,9 @@ class Engine:
             )
         if path.startswith("/distribution/"):
             await asyncio.sleep(self._leading_swarm().objects.registry_seconds)
+        if path == "/images/create":
+            limit = seconds or ssh_hosts.REQUEST_SECONDS
+            return await self._pull(query["fromImage"], registry_auth, limit)
         if path == "/swarm/leave" and self._machine.leave_timeouts:
             self._machine.leave_timeouts -= 1
             await asyncio.sleep(_AGENT_STOP_SECONDS)
@@ -76,6 +81,20 @@ class Engine:
                 f"The engine of host '{self._machine.name}' does not answer: connection lost."
             )
         return answer
+
+    async def _pull(self, image: str, auth: Any, seconds: float) -> Any:
+        """Pull an image, which needs its registry even if the machine has the image."""
+        machine = self._machine
+        machine.pulled.append((image, auth))
+        if machine.swarm and (error := machine.swarm.objects.refuse(machine, image)):
+            raise error
+        await asyncio.sleep(min(machine.pull_seconds, seconds))
+        if machine.pull_seconds > seconds:
+            raise HostUnreachable(
+                f"The engine of host '{machine.name}' does not answer: TimeoutError."
+            )
+        machine.images.add(names.split_reference(image))
+        return {"status": f"Status: Downloaded newer image for {image}"}
 
     async def _await_leader(self) -> None:
         """Wait until the engine is back in the swarm, or until the client gives up."""
@@ -114,13 +133,11 @@ class Engine:
                     for name, item in volumes
                 ]
             }
-        if path == "/images/create":
-            if "missing" in query["fromImage"]:
-                raise EngineError(404, f"manifest for {query['fromImage']} not found")
-            self._machine.pulled.append((query["fromImage"], auth))
-            return {
-                "status": f"Status: Downloaded newer image for {query['fromImage']}"
-            }
+        if path.startswith("/images/"):
+            image = path.removeprefix("/images/").removesuffix("/json")
+            if names.split_reference(image) not in self._machine.images:
+                raise EngineError(404, f"No such image: {image}")
+            return {"Id": image}
         own = {
             "init": self._init,
             "join": self._join,

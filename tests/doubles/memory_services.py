@@ -47,7 +47,7 @@ class Objects:
         # The architectures of images, by digest. An image without any runs everywhere.
         self.architectures: dict[str, list[str]] = {}
         # Nodes (by id) that run no tasks: "broken" ones fail them, "slow" ones delay
-        # them, "full" ones take none, "offline" ones get no image. "emulating" ones
+        # them, "full" ones take none, "offline" ones reach no registry. "emulating" ones
         # run images for all processors.
         self.faults: dict[str, str] = {}
         # How long tasks take to stop.
@@ -105,6 +105,18 @@ class Objects:
             for name in self.architectures.get(digest, ())
         ]
         return {"Descriptor": {"digest": digest}, "Platforms": platforms or None}
+
+    def is_published(self, image: str) -> bool:
+        """True if the image's registry has it."""
+        return "missing" not in image
+
+    def refuse(self, machine: "memory_swarm.Machine", image: str) -> EngineError | None:
+        """Return the error of a machine's pull, or None if the pull succeeds."""
+        if self.faults.get(machine.node_id) == "offline":
+            return EngineError(500, "dial tcp: connect: connection refused")
+        if not self.is_published(image):
+            return EngineError(404, f"manifest for {image} not found: manifest unknown")
+        return None
 
     def get_digest(self, image: str) -> str:
         """Return the digest of an image; empty for an unknown tag."""

@@ -10,6 +10,7 @@ import asyncio
 import dataclasses
 import itertools
 import json
+import math
 from collections.abc import Mapping
 from typing import Any
 
@@ -43,6 +44,12 @@ class Machine:
     """What the engine says of its containers, by id."""
     pulled: list[tuple[str, Any]] = dataclasses.field(default_factory=list)
     """The images that the engine was asked to pull, each with its account."""
+    images: set[tuple[str, str, str]] = dataclasses.field(default_factory=set)
+    """The server, the name and the digest or tag of each image that the engine has."""
+    pull_seconds: float = 0
+    """How long a pull that the engine is asked for takes."""
+    drops_ssh: bool = False
+    """Whether a firewall drops SSH connections to it, although it takes part in its swarm."""
     files: memory_volumes.Files = dataclasses.field(
         default_factory=memory_volumes.Files
     )
@@ -413,6 +420,8 @@ class Machines:
         A short cut only delays an answer, a longer one ends the connection.
         """
         remaining = self.cut_until - virtual_time.get_time()
+        if host in self.all and self.all[host].drops_ssh:
+            remaining = math.inf
         if remaining > 0:
             await asyncio.sleep(min(remaining, CONNECT_SECONDS))
         if remaining > CONNECT_SECONDS:

@@ -13,7 +13,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from azure_swarm.engine_api import constraints
+from azure_swarm.engine_api import constraints, names
 from tests.doubles import virtual_time
 
 if TYPE_CHECKING:
@@ -176,9 +176,16 @@ class Orchestrator:
                     "Timestamp": virtual_time.format_time(ahead),
                 }
         elif task["Status"]["State"] == "preparing" and fault != "slow":
+            image = task["Spec"]["ContainerSpec"]["Image"]
+            if not self._objects.refuse(lives, image):
+                lives.images.add(names.split_reference(image))
+            if names.split_reference(image) not in lives.images:
+                fault = "offline"
+            elif fault == "offline":
+                # The agent starts a task from the image that its node has.
+                fault = ""
             if not self._can_execute(task) and fault != "emulating":
                 fault = "broken"
-                image = task["Spec"]["ContainerSpec"]["Image"]
                 self._objects.logs[image] = b"exec /bin/app: exec format error\n"
             task["Status"] = {
                 **_start(task, fault),
@@ -721,7 +728,7 @@ def _start(task: Task, fault: str) -> dict[str, Any]:
     image = container["Image"]
     command = (container.get("Command") or [""])[-1]
     sleeps = command.startswith("sleep")
-    if "missing" in image or fault == "offline":
+    if fault == "offline":
         return {"State": "rejected", "Err": f"No such image: {image}"}
     code = int(command.removeprefix("exit ")) if command.startswith("exit ") else 0
     if "broken" in image or fault == "broken":

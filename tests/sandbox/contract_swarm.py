@@ -36,6 +36,9 @@ class Swarm(Protocol):
     def push(self, image: str, tag: str) -> None:
         """Give an image of the registry another tag there."""
 
+    def without_registry(self) -> contextlib.AbstractContextManager[None]:
+        """Stop the registry meanwhile."""
+
     def restart(self) -> None:
         """Restart the machine."""
 
@@ -89,6 +92,16 @@ class MemorySwarm:
     def push(self, image: str, tag: str) -> None:
         """Move a tag."""
         self._digests[tag] = self._digests[image]
+
+    @contextlib.contextmanager
+    def without_registry(self) -> Iterator[None]:
+        """Cut the node off from the registry meanwhile."""
+        swarm = self._machines.swarm
+        swarm.objects.faults = dict.fromkeys(swarm.nodes, "offline")
+        try:
+            yield
+        finally:
+            swarm.objects.faults = {}
 
     def restart(self) -> None:
         """Restart the machine."""
@@ -148,6 +161,10 @@ class EngineSwarm:
     def push(self, image: str, tag: str) -> None:
         """Push an image."""
         self._engine.push(image, tag)
+
+    def without_registry(self) -> contextlib.AbstractContextManager[None]:
+        """Stop the registry meanwhile."""
+        return self._engine.without_registry()
 
     def restart(self) -> None:
         """Restart the machine."""

@@ -691,6 +691,37 @@ def test_an_engine_pulls_an_image_or_says_that_it_is_missing(swarm):
         swarm.request("POST", f"{path}/missing:1")
 
 
+def test_an_engine_has_a_pulled_digest_only_in_that_repository(swarm):
+    tag = f"{contract_swarm.REGISTRY}/box:2"
+    digest = swarm.request("GET", f"/distribution/{tag}/json")["Descriptor"]["digest"]
+
+    swarm.request("POST", f"/images/create?tag={digest}&fromImage={tag}@{digest}")
+
+    for name in ("box", "box:2", "box:other"):
+        assert swarm.request(
+            "GET", f"/images/{contract_swarm.REGISTRY}/{name}@{digest}/json"
+        )
+    with pytest.raises(EngineError, match=r"(?i)no such image") as caught:
+        swarm.request("GET", f"/images/{contract_swarm.REGISTRY}/other@{digest}/json")
+    assert caught.value.status == 404
+
+
+def test_a_task_starts_from_a_pulled_digest_without_the_registry(swarm):
+    tag = f"{contract_swarm.REGISTRY}/box:2"
+    digest = swarm.request("GET", f"/distribution/{tag}/json")["Descriptor"]["digest"]
+    image = f"{tag}@{digest}"
+    pull = f"/images/create?tag={digest}&fromImage={image}"
+    swarm.request("POST", pull)
+    container = {"Image": image, "StopSignal": "SIGKILL"}
+
+    with swarm.without_registry():
+        with pytest.raises(EngineError, match="connection refused"):
+            swarm.request("POST", pull)
+        service = create(swarm, make_spec("web", ContainerSpec=container))
+
+        assert _wait_for_task(swarm, service)
+
+
 def test_a_registry_says_which_digest_a_tag_means_now(swarm):
     tags = [f"{contract_swarm.REGISTRY}/box:{number}" for number in (1, 2)]
 

@@ -21,6 +21,7 @@ _OPTIONS = options.Options(
 def engine():
     with real_engine.RealEngine(str(real_engine.find_image())) as started:
         started.activate()
+        started.serve_registry()
         yield started
 
 
@@ -127,3 +128,28 @@ def test_a_healthy_task_survives_an_earlier_update_that_was_not_restored(engine)
         _deploy(engine, _make_inputs("e", update, "exit 2"), state)
 
     assert _list_wanted_tasks(engine, state) == before
+
+
+def test_a_missing_image_stops_no_task_and_an_outage_blocks_no_known_image(engine):
+    def make_inputs(digest):
+        inputs = _make_inputs("f", {"Order": "stop-first"}, "exit 0")
+        image = f"{contract_swarm.REGISTRY}/box@{digest}"
+        inputs["spec"]["TaskTemplate"]["ContainerSpec"]["Image"] = image
+        return inputs
+
+    path = f"/distribution/{contract_swarm.REGISTRY}/box"
+    old, new = (
+        engine.get(f"{path}:{tag}/json")["Descriptor"]["digest"] for tag in "12"
+    )
+    state = _deploy(engine, make_inputs(old))
+    before = _list_wanted_tasks(engine, state)
+
+    with pytest.raises(kit.ResourceError, match=r"keep running.* could not pull it"):
+        _deploy(engine, make_inputs(f"sha256:{'0' * 64}"), state)
+    assert _list_wanted_tasks(engine, state) == before
+
+    state = _deploy(engine, make_inputs(new), state)
+    with engine.without_registry():
+        state = _deploy(engine, make_inputs(old), state)
+
+    assert state["image"].endswith(old)

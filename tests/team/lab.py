@@ -216,6 +216,7 @@ class Lab(contextlib.ExitStack):
         self._patch(image_registry, "Repository", self.registries.open)
         self._patch(resource_manager.ResourceManager, "_request", self._ask_azure)
         self._patch(memory_services.Objects, "_find_digest", self._inspect_image)
+        self._patch(memory_services.Objects, "is_published", self._is_published)
         # The lab also runs released versions, which do not have this module.
         module = "azure_swarm.providers.swarm.transport.image_configs"
         if importlib.util.find_spec(module):
@@ -285,6 +286,9 @@ class Lab(contextlib.ExitStack):
                     return postgres_image.start(config, spec, container.mounts)
         return True
 
+    def _is_published(self, image):
+        return bool(self.registries.find_digest(image))
+
     def _inspect_image(self, image):
         digest = self.registries.find_digest(image)
         if not digest:
@@ -293,8 +297,8 @@ class Lab(contextlib.ExitStack):
 
     def _start_task(self, task, fault):
         container = task["Spec"]["ContainerSpec"]
-        if not self.registries.find_digest(container["Image"]):
-            fault = "offline"
-        elif self.fails(container) or not self._start_postgres(task):
+        if fault != "offline" and (
+            self.fails(container) or not self._start_postgres(task)
+        ):
             fault = "broken"
         return _START_TASK(task, fault)

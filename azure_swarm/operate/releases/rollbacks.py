@@ -24,7 +24,7 @@ from azure_swarm.operate.stack import events, release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm import options
-from azure_swarm.providers.swarm.services import convergence, failed_runs
+from azure_swarm.providers.swarm.services import convergence, failed_runs, images, pulls
 from azure_swarm.providers.swarm.transport.hosts import EngineError, Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
@@ -47,16 +47,32 @@ class Rollback:
         self._configs: dict[str, dict[str, str]] = {}
 
     def require_images(self) -> None:
-        """Raise a `ToolError` unless a manager can find each image in its registry."""
+        """Raise a `ToolError` unless a manager can find each image in its registry.
+
+        During a registry outage, it is enough that a service's hosts have its image.
+        """
+        entries = release_state.index_services(self._stack.export)
+        lookup = images.Images()
 
         async def ask(hosts: Hosts) -> None:
-            manager = await self._open(hosts).get().manager()
+            source = self._open(hosts)
+            manager = await source.get().manager()
             for name, step in self._steps.items():
+                if step.image == step.running.image:
+                    continue
                 login = state.find_pull_login(self._stack.export, step.image)
+                arguments = {"image": step.image, "registryAuth": login}
+                found = await lookup.look_up(source, arguments)
+                if found["digest"]:
+                    continue
+                if not found["missing"] and await pulls.is_on_hosts(
+                    source.get(), entries[name]["id"], step.image
+                ):
+                    continue
+                # A slow registry gets more time, and an error is quoted.
                 path = f"/distribution/{step.image}/json"
                 try:
-                    if step.image != step.running.image:
-                        await manager.request("GET", path, registry_auth=login)
+                    await manager.request("GET", path, registry_auth=login)
                 except EngineError as error:
                     answer = " ".join(str(error).split())
                     raise operate.ToolError(

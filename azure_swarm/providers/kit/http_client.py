@@ -39,10 +39,12 @@ class HttpClient:
         headers: Mapping[str, str] | None = None,
         body: Any = None,
         content: bytes = b"",
+        seconds: float | None = None,
     ) -> tuple[int, bytes]:
         """Send a request and return the response's status code and body.
 
-        `body` is encoded as JSON, while `content` is sent unchanged.
+        `body` is encoded as JSON, while `content` is sent unchanged. `seconds` replaces the
+        client's timeout.
         """
         headers = headers or {}
         if body is not None:
@@ -51,7 +53,7 @@ class HttpClient:
 
         request = _make_request(method, path, query, headers, content)
 
-        async with asyncio.timeout(self._seconds):
+        async with asyncio.timeout(seconds or self._seconds):
             reader, writer = await self._connect()
             try:
                 writer.write(request)

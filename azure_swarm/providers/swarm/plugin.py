@@ -164,6 +164,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
     connections = Connections(source)
     azure = resource_manager.ResourceManager()
     precaution = snapshots.Precaution(azure)
+    services = service.Service(source, precaution)
     find_kept_image = functools.partial(interruptions.find_kept_image, source)
     inspect_image = functools.partial(images.Images().look_up, source)
     check_disk = functools.partial(managed_disk.check_data_disk, azure)
@@ -190,7 +191,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
             network.Network(source),
             content.Config(source),
             content.Secret(source),
-            service.Service(source, precaution),
+            services,
         ],
         config=CONFIG,
         configure=connections.configure,
@@ -202,6 +203,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
             "swarm:index:inspectImage": inspect_image,
             "swarm:index:listImagePaths": image_configs.list_paths,
             "swarm:index:readRoutes": functools.partial(live_routes.read, source),
+            "swarm:index:startPulls": services.start_pulls,
             "swarm:index:writeRoutes": functools.partial(live_routes.write, source),
         },
         close=connections.close,

@@ -214,6 +214,16 @@ class RealEngine:
         waiting.wait_for(self._registry_answers, 60, "the registry answers")
         self.execute("sh", "-ec", _FILL_REGISTRY)
 
+    @contextlib.contextmanager
+    def without_registry(self) -> Iterator[None]:
+        """Stop the registry meanwhile."""
+        _run("kill", self._companions[-1])
+        try:
+            yield
+        finally:
+            _run("start", self._companions[-1])
+            waiting.wait_for(self._registry_answers, 60, "the registry answers")
+
     def push(self, image: str, tag: str) -> None:
         """Give an image of the registry another tag there."""
         for command in (("pull", image), ("tag", image, tag), ("push", tag)):

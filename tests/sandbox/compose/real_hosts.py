@@ -37,9 +37,12 @@ class HttpEngine:
         query: Mapping[str, str] | None = None,
         body: Any = None,
         registry_auth: Mapping[str, str] | None = None,
+        seconds: float | None = None,
     ) -> Any:
         """See `Engine.request`."""
-        status, content = await self._client.send(method, path, query=query, body=body)
+        status, content = await self._client.send(
+            method, path, query=query, body=body, seconds=seconds
+        )
         if status >= 400:
             raise EngineError(status, kit.read_message(content))
         return json.loads(content.splitlines()[-1]) if content.strip() else None

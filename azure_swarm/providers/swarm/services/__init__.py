@@ -9,6 +9,7 @@ The service resource in `types/service.py` calls these modules. Start with `conv
 - `images` pins an image's tag to a digest, and finds the image's platforms.
 - `interruptions` finds the images and job runs that an unfinished update has left.
 - `placement` restricts tasks to nodes with one of those platforms.
+- `pulls` lets hosts pull an image before the rollout.
 - `networks` migrates services to a replacement network.
 - `ranges` frees capacity for updating a service that has filled the hosts.
 - `restoration` restores the previous version after a failed update.

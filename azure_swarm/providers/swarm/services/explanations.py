@@ -24,7 +24,7 @@ _SHORTEST_SECRET = 5
 _EXPLAIN_SECONDS = 20
 _URL_PASSWORD = re.compile(r"://[^/:@]*:([^@]+)@")
 # Registry error messages for a missing image.
-_NO_SUCH_IMAGE = re.compile("manifest unknown|not found|no matching manifest")
+NO_SUCH_IMAGE = re.compile("manifest unknown|not found|no matching manifest")
 # runc's log message for a program that it cannot execute, in the formats since and before 1.1.
 _UNEXECUTABLE = re.compile(
     r"\n +(exec \S+|\S+ exec user process caused): exec format error\s*\Z"
@@ -85,7 +85,7 @@ async def is_image_unknown(client: SwarmClient, tasks: Sequence[ApiObject]) -> b
     if task is None:
         return False
     cause = task["Status"]["Err"] + await quote_pull_error(client, [task])
-    return bool(_NO_SUCH_IMAGE.search(cause))
+    return bool(NO_SUCH_IMAGE.search(cause))
 
 
 async def is_unexecutable(client: SwarmClient, tasks: Sequence[ApiObject]) -> bool:

@@ -116,6 +116,31 @@ class Images:
             image = old
         return service.copy_with("ContainerSpec", {**service.container, "Image": image})
 
+    async def look_ahead(
+        self, client: SwarmClient, inputs: Plain, live: Plain
+    ) -> Plain | None:
+        """Return a ServiceSpec with the digest and platforms of its image, if that image is new.
+
+        The failure to resolve a tag is not cached, because the registry may be a service that
+        this run has yet to update.
+        """
+        service = Service(inputs["spec"])
+        image = service.image
+        old = Service(live).image
+        await self.learn_platforms(client, inputs, live)
+        if _needs_digest(client, image, old):
+            digest, _ = await self._find_digest(client, inputs, old)
+            if not digest:
+                self._answers.pop(image, None)
+                return None
+            image = f"{image}@{digest}"
+        if is_same(image, old):
+            return None
+        spec = service.copy_with("ContainerSpec", {**service.container, "Image": image})
+        wanted = service.platforms or self.list_platforms(spec, live)
+        placement = {**service.placement, "Platforms": wanted}
+        return Service(spec).copy_with("Placement", placement)
+
     async def learn_platforms(
         self,
         client: SwarmClient,

@@ -73,11 +73,13 @@ class Engine(Protocol):
         query: Mapping[str, str] | None = None,
         body: Any = None,
         registry_auth: Mapping[str, str] | None = None,
+        seconds: float | None = None,
     ) -> Any:
         """Send a Docker API request and return the decoded JSON, or None for an empty response.
 
         `path` excludes the API version and the query, as in `/services/create`. `registry_auth` is
         sent as X-Registry-Auth. For a streamed response, such as a pull, return the last message.
+        `seconds` replaces the default timeout.
 
         Raises `EngineError` for a status of 400 or higher, or a stream that ends with an error.
         Raises `HostUnreachable` if the connection fails.

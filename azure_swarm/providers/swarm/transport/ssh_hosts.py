@@ -328,6 +328,7 @@ class SocketEngine:
         query: Mapping[str, str] | None = None,
         body: Any = None,
         registry_auth: Mapping[str, str] | None = None,
+        seconds: float | None = None,
     ) -> Any:
         """Send a request; see `Engine.request`.
 
@@ -346,6 +347,7 @@ class SocketEngine:
             query=query,
             body=body,
             headers=headers,
+            seconds=seconds,
         )
         return _decode(content)
 

@@ -31,6 +31,7 @@ from azure_swarm.providers.swarm.services import (
     networks,
     placement,
     ports,
+    pulls,
     restart_stopped,
     restoration,
     schedules,
@@ -151,6 +152,9 @@ class Service(kit.ResourceType):
         self._client = client
         self._precaution = precaution
         self._images = images.Images()
+        self._pulls = pulls.Pulls(client)
+        # The event loop keeps only weak references to tasks.
+        self._early_pulls: list[asyncio.Task[None]] = []
         # The published ports of the program's services, by name.
         self._ports: dict[str, Sequence[views.Port]] = {}
 
@@ -502,11 +506,44 @@ class Service(kit.ResourceType):
             await placement.refuse_foreign(client, inputs["name"], inputs["spec"])
             login = inputs.get("registryAuth")
             await postgres_files.check(client, inputs["name"], spec, login)
+        elif not await _may_start_tasks(client, service):
+            return await self._apply(context, inputs, spec, service)
+
+        plan = await _plan_pulls(client, inputs, spec, service)
+        attempts = self._pulls.start(plan)
         disk_id = inputs.get("snapshotDiskId", inputs.get("diskId") if live else None)
-        if disk_id and (starts_tasks or await _may_start_tasks(client, service)):
-            async with self._precaution.cover(context, disk_id):
-                return await self._apply(context, inputs, spec, service)
-        return await self._apply(context, inputs, spec, service)
+        async with contextlib.AsyncExitStack() as stack:
+            if disk_id:
+                await stack.enter_async_context(
+                    self._precaution.cover(context, disk_id)
+                )
+            seconds = inputs["timeoutSeconds"] + rollout_status.get_step_seconds(spec)
+            await self._pulls.finish(
+                context, plan, attempts, context.timeout or seconds
+            )
+            return await self._apply(context, inputs, spec, service)
+
+    async def start_pulls(self, inputs: Plain) -> Plain:
+        """Implement the function `startPulls`, which takes `name`, `spec` and `registryAuth`.
+
+        It returns at once. Hosts pull a service's new image in the background, while its
+        resource still waits for others, such as a migration. The update reports any error.
+        """
+
+        async def start(client: SwarmClient) -> None:
+            service = await _find_existing(client, inputs)
+            if service is None:
+                return
+            spec = await self._images.look_ahead(client, inputs, service["Spec"])
+            if spec is not None:
+                self._pulls.start(await _plan_pulls(client, inputs, spec, service))
+
+        async def try_start() -> None:
+            with contextlib.suppress(kit.ResourceError):
+                await self._client.try_read(start)
+
+        self._early_pulls.append(asyncio.create_task(try_start()))
+        return {}
 
     async def _apply(
         self,
@@ -829,6 +866,17 @@ async def _may_start_tasks(client: SwarmClient, service: Plain | None) -> bool:
         or rollout_status.has_moved_tasks(live, tasks)
         or restart_stopped.can_start(live, tasks, nodes)
     )
+
+
+async def _plan_pulls(
+    client: SwarmClient, inputs: Plain, spec: Plain, service: Plain | None
+) -> pulls.Plan:
+    """Plan the pulls for a resolved spec. Swarm itself pulls at once for a new service."""
+    image = _predict_image(spec, service)
+    plan = pulls.Plan(inputs["name"], image, inputs.get("registryAuth"))
+    if service is None:
+        return plan
+    return await pulls.choose_hosts(client, plan, service["ID"], spec)
 
 
 async def _normalize_spec(client: SwarmClient, service: Plain, wanted: Any) -> Any:

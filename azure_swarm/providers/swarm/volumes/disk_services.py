@@ -19,7 +19,7 @@ from azure_swarm.engine_api import (
     rollout_status,
 )
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import changes, convergence
+from azure_swarm.providers.swarm.services import changes, convergence, pulls
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes import anonymous_volumes, copies
@@ -27,6 +27,7 @@ from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
 
 STOP_SECONDS = 600
 _START_SECONDS = 180
+_PULL_SECONDS = 120
 
 
 async def list_unfinished(
@@ -59,16 +60,9 @@ async def pull(
     by_server = {names.read_server(auth["serveraddress"]): auth for auth in auths}
     for image in sorted({Service(spec).image for spec in specs}):
         context.progress(f"waiting for {host} to pull {image.partition('@')[0]}")
-        # Without a tag, Docker would pull every tag of the repository.
-        _, _, tag = names.split_reference(image)
+        login = by_server.get(names.get_registry(image))
         try:
-            engine = await client.hosts.engine(host)
-            await engine.request(
-                "POST",
-                "/images/create",
-                query={"fromImage": image, "tag": tag},
-                registry_auth=by_server.get(names.get_registry(image)),
-            )
+            await pulls.pull(client, host, image, login, _PULL_SECONDS)
         except kit.ResourceError as error:
             context.info(
                 f"{host} will pull {image} later, when its service starts. {error}"

@@ -5,6 +5,7 @@ import asyncio
 import pytest
 
 from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.services import pulls
 from tests.doubles import memory_tasks, swarm_provider, virtual_time
 
 pytestmark = pytest.mark.slow
@@ -26,6 +27,12 @@ def provider():
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
     provider.join_all()
     return provider
+
+
+@pytest.fixture
+def only_swarm_pulls(monkeypatch):
+    """No host responds in time to pull before the rollout."""
+    monkeypatch.setattr(pulls, "_ANSWER_SECONDS", 0)
 
 
 def _create(provider, spec, **options):
@@ -146,6 +153,7 @@ def test_a_registry_may_refuse_a_new_service_for_a_minute(provider, mode):
     assert len(_list_images(provider, "rejected")) > 3
 
 
+@pytest.mark.usefixtures("only_swarm_pulls")
 def test_an_update_goes_on_when_the_registry_answers_again(provider):
     web = _create(provider, _spec(replicas=3))
     _fail_nodes(provider, "offline", 60)
@@ -159,6 +167,7 @@ def test_an_update_goes_on_when_the_registry_answers_again(provider):
     ("answer", "fewest", "most"),
     [("manifest unknown", 0, 5), ("unauthorized", 120, 130)],
 )
+@pytest.mark.usefixtures("only_swarm_pulls")
 def test_an_update_without_its_image_fails_and_keeps_the_other_tasks(
     provider, answer, fewest, most
 ):
@@ -173,6 +182,7 @@ def test_an_update_without_its_image_fails_and_keeps_the_other_tasks(
     assert _list_images(provider) == ["web@sha256:1"] * 2
 
 
+@pytest.mark.usefixtures("only_swarm_pulls")
 def test_the_next_run_goes_on_once_the_registry_has_the_image(provider):
     web = _create(provider, _spec(replicas=3))
     for machine in provider.machines.all.values():
