@@ -14,6 +14,7 @@ from azure_swarm import operate
 from azure_swarm.engine_api import (
     ApiObject,
     Service,
+    automation,
     names,
     one_off_jobs,
     routing,
@@ -65,8 +66,8 @@ class Rollback:
                 found = await lookup.look_up(source, arguments)
                 if found["digest"]:
                     continue
-                if not found["missing"] and await pulls.is_on_hosts(
-                    source.get(), entries[name]["id"], step.image
+                if not found["missing"] and await _can_skip_registry(
+                    source.get(), entries[name], step.image
                 ):
                     continue
                 # A slow registry gets more time, and an error is quoted.
@@ -271,6 +272,15 @@ class Rollback:
         if place := state.find_disk(self._stack.export):
             wanted["snapshotDiskId"] = place["diskId"]
         await provider.update(context, entry["id"], live, wanted)
+
+
+async def _can_skip_registry(
+    client: SwarmClient, service: release_state.Entry, image: str
+) -> bool:
+    """True if a service's hosts have an image, or its update starts no task."""
+    if automation.find_schedule(state.reveal(service["inputs"]["spec"])):
+        return True
+    return await pulls.is_on_hosts(client, service["id"], image)
 
 
 def _make_context(
