@@ -174,7 +174,7 @@ class ContainerImage(pulumi.ComponentResource):
                 parent=self,
                 provider=registry.docker,
                 custom_timeouts=_TIMEOUTS,
-                depends_on=pulumi.Output.from_input(failures.list_succeeded(twins)),
+                depends_on=pulumi.Output.from_input(_wait_for(twins)),
                 hooks=pulumi.ResourceHookBinding(
                     on_error=[pulumi.ErrorHook(f"{name}-log", show_log)]
                 ),
@@ -202,7 +202,7 @@ class ContainerImage(pulumi.ComponentResource):
                 parent=self,
                 provider=registry.docker,
                 custom_timeouts=_TIMEOUTS,
-                depends_on=pulumi.Output.from_input(failures.list_succeeded(pushes)),
+                depends_on=pulumi.Output.from_input(_wait_for(pushes)),
             ),
         )
         self.digest = self.pushed.sha256_digest
@@ -210,6 +210,16 @@ class ContainerImage(pulumi.ComponentResource):
         self.reference = pulumi.Output.concat(registry.server, path, self.digest)
         # These outputs do not wait for the build, so they are stored even if it fails.
         self.register_outputs({**facts, "source": self.source})
+
+
+async def _wait_for(resources: Sequence[pulumi.Resource]) -> list[pulumi.Resource]:
+    """Return an empty `depends_on` once the resources have succeeded or failed.
+
+    The state must not record this order. After the failure of a recorded dependency, Pulumi
+    skips the deletion of a replaced image, but still creates its replacement.
+    """
+    await failures.list_succeeded(resources)
+    return []
 
 
 def hash_content(name: str, args: ContainerImageArgs) -> str:

@@ -170,7 +170,8 @@ class ServiceImages:
         if not deployed or pulumi.runtime.is_dry_run():
             return
 
-        async def start(known: Mapping[str, Any]) -> None:
+        async def start(ready: Mapping[str, Any]) -> None:
+            known = ready["args"]
             if wanted.follows_tag or Service(known["spec"]).image != deployed:
                 arguments = {
                     "name": known["name"],
@@ -181,7 +182,8 @@ class ServiceImages:
                 token = "swarm:index:startPulls"
                 await pulumi.runtime.invoke_async(token, arguments, options)
 
-        nodes.apply(lambda _: pulumi.Output.from_input(args)).apply(start)
+        # Pulumi waits for every output.
+        _: pulumi.Output[None] = pulumi.Output.all(nodes=nodes, args=args).apply(start)
 
     def find_recorded(self, service: str) -> str | None:
         """Return the `tag@digest` that a service last ran for its current image tag, or None."""

@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import EngineError
 from tests.doubles import memory_services
 from tests.team import images, notes
@@ -142,3 +143,25 @@ def test_equal_builds_and_their_pushes_wait_for_the_first(fast_lab, monkeypatch)
     assert position("notes_web-build ends") < position("notes_worker-build begins")
     assert position("notes_web-push ends") < position("notes_worker-push begins")
     assert position("notes_web-push begins") < position("notes_worker-build ends")
+
+
+@pytest.mark.long
+def test_a_build_may_succeed_after_the_equal_build_has_failed(lab, monkeypatch):
+    ada = lab.start({"web": WEB, "worker": WEB})
+    ada.release("v1")
+    create = images._Build.create
+
+    async def fail_first(self, context, inputs):
+        if context.name == "notes_web-build":
+            raise kit.ResourceError("The connection was reset.")
+        return await create(self, context, inputs)
+
+    ada.code("v2")
+    with monkeypatch.context() as patch:
+        patch.setattr(images._Build, "create", fail_first)
+        assert ada.run("up --yes").code == 1
+    assert lab.running() == {"web": "v1", "worker": "v2"}
+
+    ada.must("up --yes")
+
+    assert lab.running() == {"web": "v2", "worker": "v2"}
