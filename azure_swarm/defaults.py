@@ -84,6 +84,11 @@ class Defaults:
         return self.version >= 2
 
     @property
+    def tolerates_missing_ready_paths(self) -> bool:
+        """True if a task that does not have its service's readiness path still receives traffic."""
+        return self.version >= 3
+
+    @property
     def speeds_up_rollouts(self) -> bool:
         """True if a web service probes starting tasks every second, and updates several at once."""
         return self.version >= 3

@@ -31,6 +31,7 @@ from azure_swarm.components.swarm import (
     image_volumes,
     port_lists,
     promoted_images,
+    readiness,
     requirements,
     running_applications,
     schedules,
@@ -236,6 +237,9 @@ class Cluster:
         )
         self._has_blobs = "registry" not in args and self._registry_options.has_host
         self._protect = args.get("protect", False)
+        self._defaults = defaults.Defaults(
+            args.get("defaults_version", defaults.OLDEST)
+        )
         configured = [
             dataclasses.replace(host, name=f"{self._prefix}{host.name}")
             for host in args.get("hosts") or plans.make_plan()
@@ -263,7 +267,7 @@ class Cluster:
             swarm=self._swarm_name,
             disk_name=self._disk_name,
             env_files=args.get("env_files"),
-            defaults_version=args.get("defaults_version", defaults.OLDEST),
+            defaults_version=self._defaults.version,
             registries=image_volumes.Access(
                 args.get("registry_accounts", {}),
                 args.get("registry_authorities", {}),
@@ -279,9 +283,16 @@ class Cluster:
             digests = args.get("image_digests", {})
             self._applications.refuse_unknown_digests(digests, self._prefix)
             self._forwarding = self._plan_forwarding()
+            self._readiness = readiness.make_plan(
+                self._applications.models,
+                self._forwarding.tcp_ports,
+                f"{self._prefix}edge-lb",
+                self._defaults,
+            )
         else:
             self._check_requirements(self._baseline)
             self._forwarding = self._keep_forwarding(self._baseline)
+            self._readiness = readiness.Plan()
             self._warn_of_kept_databases(self._baseline)
         self._automation = self._plan_automation()
 
@@ -303,6 +314,7 @@ class Cluster:
             self.applications[sites.APPLICATION] = self._create_proxies(self.sites)
         if self._baseline is not None:
             self.applications |= self._keep_applications(self._baseline)
+        new_paths = self._add_ready_paths()
 
         capacity.warn_of_refusals(self.network.place, declared)
         if self._baseline is None:
@@ -311,7 +323,7 @@ class Cluster:
                 args, self._applications, self._forwarding
             )
             update.resources = list(declared)
-        self._create_lock(declared, order)
+        self._create_lock(declared, order, new_paths)
 
     @property
     def specs(self) -> list[ApiObject]:
@@ -470,6 +482,7 @@ class Cluster:
             entries,
             present.list_held_udp_ports(f"{self._prefix}net", self.specs, before),
         )
+        planned = readiness.postpone_udp_probes(planned, f"{self._prefix}edge-lb")
 
         exposed = exposure.Exposure(models, planned, entries, before)
         for note in (*planned.notes, *exposed.list_notes()):
@@ -563,7 +576,6 @@ class Cluster:
             "udp_ports": self.network.open_udp_ports,
             "udp_probes": self._forwarding.udp_probes,
             "zones": self._args.get("zones", ()),
-            "ready_paths": self._applications.ready_paths,
             "idle": is_idle,
             "protect": self._protect,
         }
@@ -581,7 +593,6 @@ class Cluster:
                 name = f"{self._prefix}{role}s"
                 sets[role] = container_host.AvailabilitySet(name, set_args, self._opts)
 
-        rules = defaults.Defaults(self._args.get("defaults_version", defaults.OLDEST))
         hosts = {}
         for host in self._plan:
             # A host needs no protection if the volumes are on the data disk, which outlives it.
@@ -593,7 +604,7 @@ class Cluster:
                 "zone": host.zone,
                 "protect": self._protect and holds_data,
                 "automation": self._automation,
-                "compress_user_data": rules.compresses_user_data,
+                "compress_user_data": self._defaults.compresses_user_data,
             }
             if self.ingress is not None:
                 args["ingress"] = self.ingress
@@ -644,6 +655,7 @@ class Cluster:
             "managers": [host for plan, host in hosts if plan.role == "manager"],
             "workers": [host for plan, host in hosts if plan.role == "worker"],
             "labels": labels,
+            "readiness": self._readiness.first,
             "drained": [host.host_name for plan, host in hosts if plan.drained],
             "drain_seconds": self.ingress.drain_seconds if self.ingress else 0,
             "ready_seconds": self.ingress.ready_seconds if self.ingress else 0,
@@ -750,17 +762,28 @@ class Cluster:
             stacks[application] = compose_stack.ComposeStack(name, args, self._opts)
         return stacks
 
+    def _add_ready_paths(self) -> list[pulumi.Resource]:
+        """Give the hosts each new readiness path once its service has been deployed."""
+        written: list[pulumi.Resource] = []
+        for paths in self._readiness.new:
+            service = self.applications[paths.application].services[paths.service]
+            by_host = self.swarm.write_readiness(paths.name, paths.text, [service])
+            written += by_host.values()
+        return written
+
     def _create_lock(
         self,
         declared: Sequence[pulumi.Resource],
         order: Mapping[str, Sequence[str]],
+        new_paths: Sequence[pulumi.Resource],
     ) -> None:
         """Declare the cluster's lock, which also preserves the services that an update skips.
 
         With `--target`, Pulumi tries to delete an undeclared service that depends on a target,
-        unless a declared resource depended on that service in the previous state.
+        unless a declared resource depended on that service in the previous state. The same
+        applies to the readiness paths in `new_paths`.
         """
-        dependents: list[pulumi.Resource] = []
+        dependents = list(new_paths)
         for name, stack in self.applications.items():
             if name not in order or order[name]:
                 dependents += stack.services.values()

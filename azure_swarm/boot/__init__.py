@@ -17,6 +17,7 @@ from azure_swarm.boot.software import (
     BOOT_REASONS,
     PLAIN,
     READINESS_PORT,
+    READY_PATHS,
     HostKeys,
     Software,
 )
@@ -24,6 +25,7 @@ from azure_swarm.boot.software import (
 __all__ = [
     "BOOT_REASONS",
     "READINESS_PORT",
+    "READY_PATHS",
     "Format",
     "HostKeys",
     "Software",

@@ -29,6 +29,8 @@ Files change in place (`upkeep.py`), so add a reason, such as "another user", on
 what a running host cannot get. A preview names it, and replaces the hosts that lack it.
 """
 READINESS_PORT = 9180
+READY_PATHS = "/etc/azure-swarm/ready-paths"
+"""The file with the readiness paths of published ports; files/readiness.py explains it."""
 # Swarm balances with IPVS. The engine loads the module after it has created the ingress
 # network's namespace, too late for its settings in that namespace: connections to tasks
 # that have ended would hang.

@@ -24,6 +24,7 @@ _READY = "swarm:index:HostReady"
 _SECURITY_GROUP = "azure-native:network:NetworkSecurityGroup"
 _SERVICE = "swarm:index:Service"
 _SOFTWARE = "swarm:index:HostSoftware"
+_TEXT = "swarm:index:HostText"
 _OUR_RULE = re.compile(r"(tcp|udp)-([0-9]+)")
 
 
@@ -83,6 +84,12 @@ def has_machine(name: str) -> bool:
     return bool(last_update.find_states(_MACHINE, name))
 
 
+def has_text(name: str) -> bool:
+    """True if any host has a `HostText` whose name is the host's name followed by this name."""
+    hosts = [state["host"] for state in last_update.list_states(_READY)]
+    return any(last_update.find(_TEXT, f"{host}-{name}") for host in hosts)
+
+
 def had_operators(network: str) -> bool:
     """True if any earlier update started to install operator SSH keys on the network's hosts."""
     states = last_update.find_states(_NETWORK, network)
@@ -126,6 +133,18 @@ def list_balancing_rules(name: str) -> list[str]:
     for balancer in last_update.find_states(_BALANCER, name):
         return [rule["name"] for rule in balancer.get("loadBalancingRules") or ()]
     return []
+
+
+def index_probe_paths(name: str) -> dict[str, str]:
+    """Return the path that a load balancer probes for each rule; empty for a TCP probe."""
+    by_rule = {}
+    for balancer in last_update.find_states(_BALANCER, name):
+        probes = balancer.get("probes") or ()
+        paths = {probe["name"]: probe.get("requestPath") for probe in probes}
+        for rule in balancer.get("loadBalancingRules") or ():
+            probe_name = rule.get("probe", {}).get("id", "").rpartition("/")[2]
+            by_rule[rule["name"]] = paths.get(probe_name) or ""
+    return by_rule
 
 
 def has_balancer(name: str) -> bool:

@@ -45,7 +45,8 @@ class IngressArgs(TypedDict):
     """For each port, the HTTP path that must respond with 2xx for a host to receive connections.
 
     By default, an open port is enough. A service avoids losing connections by responding with
-    503 for some time before it stops.
+    503 for some time before it stops. The load balancer is updated before the services, so add
+    a path only after its service has it.
     """
     zones: NotRequired[Sequence[Annotated[str, validators.one_of("1", "2", "3")]]]
     """The availability zones of the public IP address, which cannot change later; default none."""

@@ -33,7 +33,6 @@ from azure_swarm.compose import env_sources, stand_ins
 from azure_swarm.engine_api import Service, databases, mounts, routing
 from azure_swarm.releases import requests, versions
 
-READY_LABEL = "azure-swarm.ready"
 _LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
 
 
@@ -55,17 +54,6 @@ class Applications:
     """The proxy routes from the services' Traefik labels, or None if `sites` is off."""
     missing_disk: str = ""
     """Advice on how to enable a data disk, or empty if the cluster can already have one."""
-
-    @property
-    def ready_paths(self) -> dict[int, str]:
-        """The readiness probe path of each published port, from the `azure-swarm.ready` label."""
-        paths = {}
-        for model in self.models.values():
-            for port in model.published:
-                labels = Service(model.services[port.service]).labels
-                if READY_LABEL in labels:
-                    paths[port.published] = labels[READY_LABEL]
-        return paths
 
     def collect_mounts(self, swarm: str, *, copies_images: bool) -> dict[str, Any]:
         """Return the mounts by service name, for the `mounts` input of `SwarmCluster`.

@@ -16,6 +16,7 @@ from azure_swarm.components.swarm import (
     compose_stack,
     env_values,
     forwarding,
+    readiness,
     release_record,
 )
 from azure_swarm.compose import secret_texts
@@ -174,7 +175,7 @@ def _describe_service(
         has_host_port = "host" in service.publish_modes
         placement = service.placement if has_host_port else None
         parts["published ports"] = [
-            service.labels.get(applications.READY_LABEL),
+            service.labels.get(readiness.LABEL),
             placement,
         ]
     if service.mounts:

@@ -8,7 +8,7 @@ from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_che
 
 import pulumi
 
-from azure_swarm import defaults, failures
+from azure_swarm import boot, defaults, failures
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import plans
@@ -210,6 +210,12 @@ class SwarmClusterArgs(SwarmInputs):
 
     All hosts trust each certificate for its registry, in addition to the system's CAs.
     """
+    readiness: NotRequired[Mapping[str, str]]
+    """Fragments of the hosts' file of readiness paths, by name; default none.
+
+    They are written before any service changes. `Cluster` derives them from the label
+    `azure-swarm.ready`.
+    """
     address_pool: NotRequired[Annotated[str, validators.network]]
     """The IPv4 range from which overlay network subnets are allocated; default 10.0.0.0/8.
 
@@ -320,7 +326,11 @@ class SwarmCluster(pulumi.ComponentResource):
         child = pulumi.ResourceOptions(parent=self)
         self.provider = sdk.Provider(f"{name}-provider", settings, child)
 
+        self._maintained: list[tuple[Host, sdk.HostSoftware]] = []
         ready, prepared = self._prepare_hosts(hosts)
+        for fragment, text in args.get("readiness", {}).items():
+            for host_name, written in self.write_readiness(fragment, text).items():
+                prepared[host_name].append(written)
 
         labels = args.get("labels", {})
         nodes = {}
@@ -373,6 +383,28 @@ class SwarmCluster(pulumi.ComponentResource):
         """Return the swarm node resource of a host."""
         nodes = self._planned
         return next(node for node in nodes if node.pulumi_resource_name == host_name)
+
+    def write_readiness(
+        self,
+        name: str,
+        text: str,
+        after: Sequence[pulumi.Resource] = (),
+    ) -> dict[str, sdk.HostText]:
+        """Add a fragment to each host's file of readiness paths, and return them by host name."""
+        fragments = {}
+        for host, software in self._maintained:
+            args: sdk.HostTextArgs = {
+                "host": host.host_name,
+                "path": boot.READY_PATHS,
+                "text": text,
+            }
+            opts = self.make_options(self, [software, *after])
+            opts.deleted_with = next(iter(host.machine), None)
+            # Otherwise the previous text would apply until the update has ended.
+            opts.delete_before_replace = True
+            fragment = sdk.HostText(f"{host.host_name}-{name}", args, opts)
+            fragments[host.host_name] = fragment
+        return fragments
 
     def list_needed(
         self,
@@ -464,6 +496,7 @@ class SwarmCluster(pulumi.ComponentResource):
             if isinstance(host, _MaintainedHost):
                 opts = self.make_options(self, [ready[host.host_name], *first])
                 software = host.maintain(opts)
+                self._maintained.append((host, software))
                 # A task cannot start before these files have opened its log socket.
                 if self.defaults.keeps_container_logs:
                     prepared[host.host_name].append(software)

@@ -11,6 +11,7 @@ import dataclasses
 import itertools
 import json
 import math
+import shlex
 from collections.abc import Mapping
 from typing import Any
 
@@ -58,6 +59,8 @@ class Machine:
     has_automation: bool = False
     host_config: dict[str, str] = dataclasses.field(default_factory=dict)
     """The files of `hostConfig` by path, in base64."""
+    texts: dict[tuple[str, str], str] = dataclasses.field(default_factory=dict)
+    """The fragments that `HostText` has written, by file and fragment name."""
     engine_id: str = ""
     journal: str = ""
     leaving_since: float | None = None
@@ -356,6 +359,12 @@ class Machines:
         self.step()
         if memory_volumes.is_script(command):
             return self.volumes.answer(host, command)
+        if command.startswith("sudo sh -euc") and ".parts" in command:
+            file, name, *text = shlex.split(command)[6:]
+            machine.texts.pop((file, name), None)
+            if text:
+                machine.texts[file, name] = text[0]
+            return ""
         if disk.FOLDER in command and SOFTWARE not in command:
             # The doctor's report of a host.
             return ""

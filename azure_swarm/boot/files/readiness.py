@@ -1,7 +1,9 @@
 """Answer the load balancer's probe: GET /ready/<port> returns 200 if this host should receive connections on the port.
 
-GET /ready/<port>/<path> also requires that the service answers GET /<path> with 2xx. A service that is about to stop
-can so refuse new connections while it still serves the others.
+The host also requests the port's paths from the file PATHS, so that a stopping service can refuse new connections
+while it still serves the others. A line `deployed <port> <path>` fails the probe if the service responds with 5xx, and
+so tolerates a task that does not have the path. With the line `required <port> <path>` as well, the response must be
+2xx. GET /ready/<port>/<path> requires 2xx from that path instead.
 
 A host that is leaving the swarm returns 503 while its ports still accept connections, so that the load balancer stops
 sending them before any container stops.
@@ -18,6 +20,7 @@ import re
 import socket
 
 LEAVING = pathlib.Path(os.environ.get("AZURE_SWARM_LEAVING", "/run/azure-swarm/leaving"))
+PATHS = pathlib.Path(os.environ.get("AZURE_SWARM_READY_PATHS", "/etc/azure-swarm/ready-paths"))
 # SSH, swarm's own ports and this responder, which would otherwise probe itself without end.
 HOST_PORTS = (22, 2377, 7946, 9180)
 # A probe arrives in one packet. Close connections that send nothing, before they use up memory.
@@ -30,31 +33,51 @@ PATIENCE_SECONDS = 10.0
 ATTEMPTS, PAUSE_SECONDS = 3, 0.3
 
 
-async def is_ready(address: str, port: int, path: bytes | None) -> bool:
-    """True if the port accepts a connection at this host's own address and, with a path, a GET of it returns 2xx.
+async def request_status(address: str, port: int, path: bytes | None) -> bytes | None:
+    """Return the first digit of a path's HTTP status, or None if the port refuses connections.
 
-    On 127.0.0.1 Docker's proxy accepts connections even if no container listens.
+    The result is empty without a path or an HTTP response. `address` is this host's own, because on 127.0.0.1 Docker's
+    proxy accepts connections even if no container listens.
     """
+    status = None
     for attempt in range(ATTEMPTS):
         await asyncio.sleep(PAUSE_SECONDS if attempt else 0)
         try:
             reader, writer = await asyncio.open_connection(address, port)
         except (OSError, OverflowError):
+            status = None
             continue
-        try:
+        status = b""
+        with contextlib.closing(writer), contextlib.suppress(OSError, ValueError):
             if path is None:
-                return True
+                break
             writer.write(
                 b"GET %b HTTP/1.1\r\nHost: %b:%d\r\nConnection: close\r\n\r\n" % (path, address.encode(), port)
             )
-            answer = re.match(rb"HTTP/\S+ (\d)", await reader.readline())
-            if answer:
-                return answer[1] == b"2"
-        except (OSError, ValueError):
-            continue
-        finally:
-            writer.close()
-    return False
+            if answer := re.match(rb"HTTP/\S+ (\d)", await reader.readline()):
+                return answer[1]
+    return status
+
+
+def read_paths(port: int) -> dict[bytes, bool]:
+    """Return the deployed paths of a port, and whether each must respond with 2xx."""
+    try:
+        lines = PATHS.read_bytes().splitlines()
+    except FileNotFoundError:
+        return {}
+    prefix = b"deployed %d " % port
+    paths = [line.removeprefix(prefix) for line in lines if line.startswith(prefix)]
+    return {path: b"required %d %b" % (port, path) in lines for path in paths}
+
+
+async def is_ready(address: str, port: int, given_path: bytes | None) -> bool:
+    """True if the port accepts connections, and its paths report that the service is ready."""
+    paths = {given_path: True} if given_path else read_paths(port)
+    for path, is_required in paths.items() or [(None, False)]:
+        status = await request_status(address, port, path)
+        if status in (None, b"5") or (is_required and status != b"2"):
+            return False
+    return True
 
 
 def is_leaving() -> bool:

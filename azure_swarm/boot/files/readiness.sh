@@ -4,6 +4,7 @@
 set -u
 expected='expected /ready/<port> or /ready/<port>/<path> with a published port'
 leaving=${AZURE_SWARM_LEAVING:-/run/azure-swarm/leaving}
+paths=${AZURE_SWARM_READY_PATHS:-/etc/azure-swarm/ready-paths}
 
 answer() {
     printf 'HTTP/1.1 %s\r\nContent-Type: text/plain\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s\n' \
@@ -17,18 +18,19 @@ own_address() {
     ip -o route get "$REMOTE_ADDR" | sed -n 's/.* src \([^ ]*\).*/\1/p'
 }
 
-# Return 0 if the service is ready, 1 if it refuses the connection, and another status otherwise.
-ask() {
-    if [[ -z $service ]]; then
+# Print a path's HTTP status, or else open, silent or refused. The path may be empty.
+request_status() {
+    local status=open url="http://$address:$port$1"
+    if [[ -z $1 ]]; then
         timeout 10 bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$address" "$port" 2>/dev/null
-        return
+    else
+        status=$(curl --silent --globoff --noproxy '*' --max-time 10 -o /dev/null -w '%{http_code}' "$url")
     fi
-    local url="http://$address:$port$service" status
-    status=$(curl --silent --globoff --noproxy '*' --max-time 10 --output /dev/null --write-out '%{http_code}' "$url")
     case $?:$status in
-        0:2??) return 0 ;;
-        0:* | 28:*) return 2 ;;
-        *) return 1 ;;
+        0:*) echo "$status" ;;
+        28:* | 124:*) echo silent ;;
+        [37]:* | *:open) echo refused ;;
+        *) echo open ;;
     esac
 }
 
@@ -42,13 +44,18 @@ port=${BASH_REMATCH[1]} service=${BASH_REMATCH[2]:-}
 case $((10#$port)) in
     22 | 2377 | 7946 | 9180) answer '404 Not Found' "$expected" ;;
 esac
-address=$(own_address) result=1
-for pause in 0 0.3 0.3; do
-    [[ ! -e $leaving && $result == 1 ]] || break
-    sleep "$pause"
-    ask
-    result=$?
+address=$(own_address) deployed=("$service")
+[[ -n $service ]] || mapfile -t deployed < <(sed -n "s/^deployed $port //p" "$paths" 2>/dev/null)
+for path in "${deployed[@]:-}"; do
+    for pause in 0 0.3 0.3; do
+        [[ ! -e $leaving ]] || break
+        sleep "$pause"
+        status=$(request_status "$path")
+        [[ $status == refused || ($status == open && -n $path) ]] || break
+    done
+    [[ ! -e $leaving ]] || answer '503 Service Unavailable' leaving
+    ready='2??|[134]??|open'
+    if [[ -n $service ]] || grep -qsxF "required $port $path" "$paths"; then ready='2??'; fi
+    [[ $status == @($ready) ]] || answer '503 Service Unavailable' 'not ready'
 done
-[[ ! -e $leaving ]] || answer '503 Service Unavailable' leaving
-[[ $result != 0 ]] || answer '200 OK' ready
-answer '503 Service Unavailable' 'not ready'
+answer '200 OK' ready

@@ -51,6 +51,14 @@ def python_port(tmp_path):
         yield port
 
 
+def _make_environment(leaving):
+    return {
+        **os.environ,
+        "AZURE_SWARM_LEAVING": str(leaving),
+        "AZURE_SWARM_READY_PATHS": str(leaving.with_name("ready-paths")),
+    }
+
+
 @contextlib.contextmanager
 def _serve_python(leaving):
     """Start the responder with the listening socket as file descriptor 3, as systemd does."""
@@ -59,7 +67,7 @@ def _serve_python(leaving):
         process = subprocess.Popen(
             ["bash", "-c", command, sys.executable, str(_FILES / "readiness.py")],
             pass_fds=[listener.fileno()],
-            env={**os.environ, "AZURE_SWARM_LEAVING": str(leaving)},
+            env=_make_environment(leaving),
         )
         port = listener.getsockname()[1]
         # Wait for Python to start, which must not count against a probe's timeout.
@@ -75,11 +83,7 @@ def _serve_bash(leaving):
 
     class Handler(socketserver.BaseRequestHandler):
         def handle(self):
-            environment = {
-                **os.environ,
-                "REMOTE_ADDR": "127.0.0.1",
-                "AZURE_SWARM_LEAVING": str(leaving),
-            }
+            environment = {**_make_environment(leaving), "REMOTE_ADDR": "127.0.0.1"}
             command = ["bash", str(_FILES / "readiness.sh")]
             subprocess.run(
                 command,
@@ -174,7 +178,10 @@ class _Service(http.server.BaseHTTPRequestHandler):
     """A service with its own readiness paths, one of them not ready."""
 
     def do_GET(self):
-        self.send_response(503 if self.path == "/stopping" else 200)
+        if self.path == "/not-http":
+            return
+        statuses = {"/stopping": 503, "/missing": 404, "/redirect": 301}
+        self.send_response(statuses.get(self.path, 200))
         self.end_headers()
 
     def log_message(self, *_arguments):
@@ -191,6 +198,60 @@ def test_a_service_with_a_readiness_path_answers_itself(readiness):
         thread.join()
 
     assert (ready, stopping) == (200, 503)
+
+
+@pytest.fixture
+def service_port():
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), _Service) as server:
+        thread = threading.Thread(target=server.serve_forever, args=(0.01,))
+        thread.start()
+        yield server.server_port
+        server.shutdown()
+        thread.join()
+
+
+@pytest.mark.parametrize(
+    ("lines", "status"),
+    [
+        ("deployed PORT /ready; required PORT /ready", 200),
+        ("deployed PORT /missing; required PORT /missing", 503),
+        ("deployed PORT /not-http; required PORT /not-http", 503),
+        # An old task still drains while its path is being replaced.
+        ("deployed PORT /stopping; required PORT /ready", 503),
+        ("deployed PORT /ready; deployed PORT /stopping", 503),
+        # A task that does not have the path is ready.
+        ("deployed PORT /missing; required PORT /ready", 200),
+        ("deployed PORT /redirect", 200),
+        ("deployed PORT /not-http", 200),
+        # These paths are not deployed at this port.
+        ("required PORT /stopping", 200),
+        ("deployed PORT0 /stopping", 200),
+    ],
+)
+def test_the_host_requests_the_deployed_paths(readiness, service_port, lines, status):
+    leaving, url = readiness
+    text = lines.replace("PORT", str(service_port)).replace("; ", "\n")
+    leaving.with_name("ready-paths").write_text(f"{text}\n")
+
+    assert get_status(f"{url}/ready/{service_port}") == status
+
+
+def test_a_closed_port_with_a_path_is_not_ready(readiness):
+    leaving, url = readiness
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        port = listener.getsockname()[1]
+    leaving.with_name("ready-paths").write_text(f"deployed {port} /ready\n")
+
+    assert get_status(f"{url}/ready/{port}") == 503
+
+
+def test_a_path_in_the_probe_must_respond_with_2xx(readiness, service_port):
+    assert get_status(f"{readiness[1]}/ready/{service_port}/missing") == 503
+
+
+@pytest.mark.parametrize("name", ["readiness.py", "readiness.sh"])
+def test_the_responder_reads_the_file_that_the_program_writes(name):
+    assert boot.READY_PATHS in (_FILES / name).read_text()
 
 
 def test_a_path_may_have_any_characters(readiness):

@@ -1,8 +1,8 @@
 generations:
-  manager-0: 128d29
+  manager-0: 9623b5
   net-jump: 0b8313
-  worker-0: 128d29
-  worker-1: 128d29
+  worker-0: 9623b5
+  worker-1: 9623b5
 resources:
 - type: azure-native:compute:Disk
   name: volumes
@@ -379,7 +379,7 @@ resources:
       port: 9180
       probeThreshold: 2
       protocol: Http
-      requestPath: /ready/80/-/ready
+      requestPath: /ready/80
     resourceGroupName: azure-swarm-dev-net
     sku:
       name: Standard

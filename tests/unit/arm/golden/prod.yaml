@@ -1,11 +1,11 @@
 generations:
-  manager-0: 818d34
-  manager-1: 62b2d3
-  manager-2: 2682cb
+  manager-0: '229563'
+  manager-1: f27f3c
+  manager-2: c96455
   net-jump: a137b7
-  worker-0: eab9b2
-  worker-1: e3751f
-  worker-2: f9c3db
+  worker-0: 4a8780
+  worker-1: cd08e8
+  worker-2: '425279'
 resources:
 - type: azure-native:authorization:ManagementLockByScope
   name: registry-lock
@@ -677,7 +677,7 @@ resources:
       port: 9180
       probeThreshold: 2
       protocol: Http
-      requestPath: /ready/80/-/ready
+      requestPath: /ready/80
     resourceGroupName: azure-swarm-prod-net
     sku:
       name: Standard

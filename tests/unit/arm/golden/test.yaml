@@ -1,8 +1,8 @@
 generations:
-  manager-0: 1b7fc6
+  manager-0: fdc83e
   net-jump: 0740ec
-  worker-0: 1b7fc6
-  worker-1: 1b7fc6
+  worker-0: fdc83e
+  worker-1: fdc83e
 resources:
 - type: azure-native:compute:Disk
   name: volumes
@@ -383,7 +383,7 @@ resources:
       port: 9180
       probeThreshold: 2
       protocol: Http
-      requestPath: /ready/80/-/ready
+      requestPath: /ready/80
     resourceGroupName: azure-swarm-test-net
     sku:
       name: Standard
