@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 SERVICE = "sites_certificates"
+PROXY = "sites_proxy"
 FILE = "/etc/sites/sites.json"
 INTERIM = "sites_interim"
 """The name prefix of the configs that replace the file until the next complete update."""

@@ -6,7 +6,7 @@ from typing import Any
 from azure_swarm import values
 from azure_swarm.engine_api import ApiObject, Service, names, rollout_status, routing
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import convergence
+from azure_swarm.providers.swarm.services import changes, convergence
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
@@ -50,6 +50,29 @@ async def follow(client: SwarmClient, name: str, spec: ApiObject) -> None:
             routes = await _read(client)
             if routing.match_ports(routing.index_ports(routes).get(name, ""), ports):
                 await _write(client, routing.move_ports(routes, {name: ports}))
+
+
+async def request_certificates(client: SwarmClient, context: kit.Context) -> None:
+    """Restart the service that obtains certificates, after the proxies have taken over port 80.
+
+    Its earlier requests have failed, and it would wait for minutes before it tries again.
+    """
+    service = await _find_service(client)
+    if service is None:
+        return
+    tasks = await client.list_tasks({"service": [service["ID"]]})
+    try:
+        await client.change(f"/services/{service['ID']}", changes.force_update)
+        await convergence.wait_until_complete(
+            client,
+            routing.SERVICE,
+            service["ID"],
+            rollout_status.make_baseline(tasks),
+            seconds=_SECONDS,
+            progress=lambda text: context.progress(f"requesting certificates: {text}"),
+        )
+    except kit.ResourceError as error:
+        context.warn(f"The first certificates may be delayed: {error}")
 
 
 async def are_interim(client: SwarmClient) -> bool:

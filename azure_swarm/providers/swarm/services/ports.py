@@ -6,6 +6,7 @@ starts. The new service therefore starts without the port and takes it over afte
 to start, the old service is unaffected.
 """
 
+import contextlib
 import dataclasses
 import functools
 from collections.abc import Container, Iterable, Mapping, Sequence
@@ -22,12 +23,15 @@ from azure_swarm.engine_api import (
 from azure_swarm.engine_api.views import Port, get_port
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import changes, convergence
+from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     ignore_missing,
 )
 
 _TAKEN = "host-mode port already in use"
+_RELEASE_SECONDS = 300
+_PROXY_PORTS = (("tcp", 80), ("tcp", 443))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -40,6 +44,8 @@ class Move:
     """Whether both services publish the port in host mode, for one task per node."""
     begun: bool = False
     """Whether the new service already holds the port on nodes that an interrupted run freed."""
+    to_host_mode: bool = False
+    """Whether the new service publishes the port in host mode."""
 
     def describe(self, name: str) -> str:
         """Describe the transfer of the port to the service `name`, for display in a preview."""
@@ -48,6 +54,8 @@ class Move:
         move = f"Port {number} moves from service '{holder}' to '{name}'"
         if self.both_in_host_mode:
             return f"{move}, one node at a time."
+        if self.to_host_mode:
+            return f"{move}, and is down while the tasks of both services restart."
         return f"{move}, with a few seconds of downtime."
 
 
@@ -106,7 +114,7 @@ def find_moves(
                     f"which service '{holder_name}' of another program already uses. "
                     "Remove that service or choose another port."
                 )
-            moves.append(Move(port, holder, both_in_host_mode, begun))
+            moves.append(Move(port, holder, both_in_host_mode, begun, published[port]))
     return moves
 
 
@@ -117,21 +125,72 @@ def remove_ports(spec: ApiObject, ports: Container[Port]) -> dict[str, Any]:
     return {**spec, "EndpointSpec": {**endpoint, "Ports": kept}}
 
 
+def keep_for_proxies(spec: ApiObject, live: ApiObject | None) -> dict[str, Any]:
+    """Return a routed service's spec with the ingress ports that the proxies will take over.
+
+    The proxies start only after all routed services have been updated, which may fail. Until
+    then, the service still serves these ports.
+    """
+    service = Service(spec)
+    endpoint = spec.get("EndpointSpec") or {}
+    kept = [
+        port
+        for port in Service(live).ports
+        if get_port(port) in _PROXY_PORTS and port.get("PublishMode") != "host"
+    ]
+    # Swarm refuses an ingress port for a service without a virtual IP address.
+    if not kept or not service.backend_ports or endpoint.get("Mode") == "dnsrr":
+        return dict(spec)
+
+    labels = dict(service.labels)
+    # The proxies may take a port only from a service with this label.
+    if program := Service(live).labels.get(names.PROGRAM_LABEL):
+        labels[names.PROGRAM_LABEL] = program
+    endpoint = {**endpoint, "Ports": [*service.ports, *kept]}
+    return {**spec, "Labels": labels, "EndpointSpec": endpoint}
+
+
 async def release(client: SwarmClient, moves: Iterable[Move]) -> None:
     """Unpublish the transferred ports from the services that currently hold them.
 
     Host-mode ports are skipped, because `free_node` transfers them one node at a time.
     """
+    blockers: dict[str, set[str]] = {}
     for move in moves:
-        if not move.both_in_host_mode:
-            path = f"/services/{move.holder['ID']}"
-            alter = functools.partial(_drop_port, port=move.port)
-            await ignore_missing(client.change(path, alter))
+        if move.both_in_host_mode:
+            continue
+        holder_id = move.holder["ID"]
+        # Every node listens on an ingress port until the last task that has it has ended, and
+        # a task with that port in host mode would fail to start.
+        if move.to_host_mode and holder_id not in blockers:
+            tasks = await client.list_tasks({"service": [holder_id]})
+            blockers[holder_id] = {task["ID"] for task in tasks}
+        alter = functools.partial(_drop_port, port=move.port)
+        await ignore_missing(client.change(f"/services/{holder_id}", alter))
+    for holder_id, task_ids in blockers.items():
+        await ignore_missing(_wait_for_end(client, holder_id, task_ids))
+
+
+async def _wait_for_end(
+    client: SwarmClient, service_id: str, task_ids: set[str]
+) -> None:
+    """Wait until none of the given tasks runs, unless their replacement stalls."""
+
+    async def probe(_waiter: waiting.Waiter) -> bool | None:
+        _, tasks, nodes = await convergence.poll_service(client, service_id)
+        alive = {task["ID"] for task in rollout_status.list_alive(tasks, nodes)}
+        return alive.isdisjoint(task_ids) or None
+
+    with contextlib.suppress(waiting.DeadlineReached):
+        await waiting.wait_for("the port to be free", probe, seconds=_RELEASE_SECONDS)
 
 
 def _drop_port(spec: dict[str, Any], port: Port) -> None:
     if port in Service(spec).published:
         changes.overwrite(spec, remove_ports(spec, [port]))
+    if not Service(spec).ports:
+        # The program gives this label only to services with ports.
+        spec.get("Labels", {}).pop(names.PROGRAM_LABEL, None)
 
 
 async def free_node(
@@ -144,8 +203,8 @@ async def free_node(
     The transfer thus follows the new service's rolling update, while the other nodes keep serving.
     """
     pending = rollout_status.list_in(tasks, "pending")
-    waiting = [task for task in pending if _TAKEN in Task(task).error]
-    if not waiting:
+    blocked = [task for task in pending if _TAKEN in Task(task).error]
+    if not blocked:
         return
 
     ports_by_holder: dict[str, set[Port]] = {}
@@ -153,7 +212,7 @@ async def free_node(
         if move.both_in_host_mode:
             ports_by_holder.setdefault(move.holder["ID"], set()).add(move.port)
     for holder_id, ports in ports_by_holder.items():
-        node_id = waiting[0].get("NodeID")
+        node_id = blocked[0].get("NodeID")
         await ignore_missing(_bar_holder(client, holder_id, ports, node_id))
 
 

@@ -629,6 +629,7 @@ class Service(kit.ResourceType):
         client = self._client.get()
         # Take over other services' ports last, once this service is running without them.
         moves = await self._find_moves(client, inputs["name"], spec)
+        spec = ports.keep_for_proxies(spec, service["Spec"] if service else None)
         if gained := [move.port for move in moves if not move.begun]:
             without_ports = ports.remove_ports(spec, gained)
             service_id = await self._write(
@@ -637,6 +638,8 @@ class Service(kit.ResourceType):
             service = {"ID": service_id, "Spec": without_ports}
             await ports.release(client, moves)
         service_id = await self._write(context, inputs, spec, service, previous, moves)
+        if moves and inputs["name"] == routing.PROXY:
+            await live_routes.request_certificates(client, context)
         await service_data.pin(client, service_id, inputs["spec"])
         await service_data.warn_of_anonymous(client, context, service_id)
         return service_id
