@@ -3,10 +3,14 @@
 The tests are the steps of one story, in order.
 """
 
+import contextlib
 import copy
+import hashlib
 import json
 import os
+import pathlib
 import re
+import shutil
 import urllib.parse
 import urllib.request
 
@@ -17,6 +21,9 @@ from tests import load, waiting
 from tests.e2e import environment
 from tests.installed import gallery_team, guide, team
 
+EXTRAS = pathlib.Path(__file__).with_name("notes_extras")
+UPLOADS_PORT = 8000
+
 
 @pytest.fixture(scope="module")
 def user(tmp_path_factory):
@@ -24,7 +31,9 @@ def user(tmp_path_factory):
     with team.create(folder, f"azsw-hour-{os.getpid()}") as created:
         environment.check_health_seldom(created.repository)
         write_for_laptop(created.repository / "compose.yaml")
-        created.run("git", "commit", "--all", "--message=Develop on a laptop")
+        add_uploads_and_worker(created.repository)
+        created.run("git", "add", "--all", "--", ":!db_password.txt")
+        created.run("git", "commit", "--message=Develop on a laptop")
         yield created
 
 
@@ -37,10 +46,31 @@ def write_for_laptop(file):
     file.write_text(yaml.safe_dump(content, sort_keys=False))
 
 
+def add_uploads_and_worker(repository):
+    """Add a web service that has a volume and a secret, and a worker."""
+    ignored = shutil.ignore_patterns("extras.yaml", "__pycache__")
+    shutil.copytree(EXTRAS, repository, ignore=ignored, dirs_exist_ok=True)
+    file = repository / "compose.yaml"
+    content = yaml.safe_load(file.read_text())
+    for key, entries in yaml.safe_load((EXTRAS / "extras.yaml").read_text()).items():
+        content[key] |= entries
+    file.write_text(yaml.safe_dump(content, sort_keys=False))
+
+
+def consent_to_overlap(file):
+    """Uncomment the lines that `init` suggests for `uploads`."""
+    text = file.read_text()
+    assert '#        azure-swarm.overlap: "true"' in text
+    file.write_text(re.sub(r"(?m)^#(?=services:|  )", "", text))
+
+
 @pytest.fixture(scope="module")
 def report(user):
     """What `init` has printed. The project is set up."""
     printed = user.run("azure-swarm", "init", "--location", "swedencentral")
+    consent_to_overlap(user.repository / "deploy/compose.override.yaml")
+    settings = user.repository / "deploy/Pulumi.yaml"
+    settings.write_text(settings.read_text().replace("[80]", f"[80, {UPLOADS_PORT}]"))
     team.create_virtualenv(user.repository / "deploy/.venv")
     user.run("azure-swarm", "setup")
     return printed
@@ -52,9 +82,15 @@ def url(user, report):
     settings = (user.repository / "deploy/Pulumi.dev.yaml").read_text()
     user.run("azure-swarm", "up")
     assert (user.repository / "deploy/Pulumi.dev.yaml").read_text() == settings
-    (address,) = user.run("azure-swarm", "url", folder="db").split()
-    waiting.wait_for(lambda: waiting.read_page(address), 60, "the application answers")
-    return address.rstrip("/")
+    urls = json.loads(user.run("azure-swarm", "url", "--json", folder="db"))
+    for address in urls.values():
+        ask(address)
+    return urls["notes_web:80"].rstrip("/")
+
+
+def ask(url):
+    page = waiting.wait_for(lambda: waiting.read_page(url), 60, f"{url} responds")
+    return json.loads(page)
 
 
 def add_note(url, text):
@@ -63,10 +99,34 @@ def add_note(url, text):
 
 
 def list_notes(url):
-    page = waiting.wait_for(
-        lambda: waiting.read_page(f"{url}/notes"), 60, "the database answers"
+    return ask(f"{url}/notes")
+
+
+@contextlib.contextmanager
+def lose_nothing(user, url, step):
+    """Fail if a request or an upload is lost during the `with` block."""
+    host = urllib.parse.urlsplit(url).hostname
+    reads = [("GET", "/", None), ("GET", "/notes", None)]
+    names = [f"{step}-{number}" for number in range(10_000)]
+    writes = [("PUT", f"/files/{name}", name.encode()) for name in names]
+    readers = load.Load(80, fresh=2, kept=0, pause=0.1, host=host, requests=reads)
+    writer = load.Load(
+        UPLOADS_PORT, fresh=1, kept=0, pause=0.1, host=host, requests=writes
     )
-    return json.loads(page)
+    earlier = ask(f"{url}:{UPLOADS_PORT}/files")
+
+    with user.sandbox.come_first(), readers, writer:
+        yield
+        writer.wait_for_more(10)
+
+    assert readers.tally.failures + writer.tally.failures == []
+    uploaded = {name: name for name in names[: writer.tally.requests]}
+    assert ask(f"{url}:{UPLOADS_PORT}/files") == earlier | uploaded
+
+
+def list_versions(url):
+    """Return the versions of `web` and `uploads`."""
+    return [ask(url), ask(f"{url}:{UPLOADS_PORT}")]
 
 
 def test_init_pins_the_wheel_and_closes_the_database(user, report):
@@ -83,11 +143,13 @@ def test_the_unit_test_passes(user, report):
 def test_status_shows_the_application(user, url):
     status = json.loads(user.run("azure-swarm", "status", "--json"))
 
-    assert sorted(status["services"]) == ["notes_db", "notes_migrate", "notes_web"]
-    assert [(one["name"], one["succeeded"]) for one in status["urls"]] == [
-        ("notes_web:80", True)
-    ]
-    assert (status["release"], status["url"]) == (1, status["urls"][0]["url"])
+    services = ("db", "migrate", "uploads", "web", "worker")
+    assert sorted(status["services"]) == [f"notes_{name}" for name in services]
+    assert {one["name"]: one["succeeded"] for one in status["urls"]} == {
+        "notes_web:80": True,
+        "notes_uploads:8000": True,
+    }
+    assert (status["release"], status["url"]) == (1, url)
 
 
 def test_logs_have_the_output_of_a_service(user, url):
@@ -120,33 +182,36 @@ def test_git_sees_only_what_is_to_be_committed(user, url):
     ]
 
 
-def test_a_new_version_loses_no_request_without_a_deploy_section(user, url):
+def test_a_release_with_a_migration_loses_no_request_and_no_upload(user, url):
+    """`web` has no `deploy` section, and `uploads` has only its consent to overlap."""
     program = user.repository / "notes.py"
-    program.write_text(program.read_text().replace('"first"', '"second"'))
-    requests = [("GET", "/", None), ("GET", "/notes", None)]
-    host = urllib.parse.urlsplit(url).hostname
-    running = load.Load(80, fresh=2, kept=0, pause=0.1, host=host, requests=requests)
+    migration = "text text); ALTER TABLE notes ADD COLUMN IF NOT EXISTS rank int"
+    code = program.read_text().replace('"first"', '"second"')
+    code = code.replace("text text)", migration)
+    # The new version fails unless the migration has run.
+    program.write_text(code.replace("ORDER BY id", "ORDER BY rank, id"))
+    worker = read_image(user, "worker")
 
-    with user.sandbox.come_first(), running:
+    with lose_nothing(user, url, "release"):
         user.run("azure-swarm", "up", folder="db")
-        running.wait_for_more(20)
 
-    assert running.tally.failures == []
-    assert json.loads(waiting.read_page(url)) == "second"
+    assert list_versions(url) == ["second", "second"]
+    assert read_image(user, "worker") != worker
 
 
 def list_task_ids(user):
-    tasks = [*user.sandbox.tasks("notes_web"), *user.sandbox.tasks("notes_db")]
+    services = ("db", "uploads", "web", "worker")
+    tasks = [task for name in services for task in user.sandbox.tasks(f"notes_{name}")]
     return sorted(task["ID"] for task in tasks)
 
 
-def read_web_image(user):
-    (service,) = user.sandbox.swarm("service", "inspect", "notes_web")
+def read_image(user, name):
+    (service,) = user.sandbox.swarm("service", "inspect", f"notes_{name}")
     return service["Spec"]["TaskTemplate"]["ContainerSpec"]["Image"]
 
 
 def test_a_failed_release_is_replaced_by_the_previous_version(user, url):
-    image = read_web_image(user)
+    image = read_image(user, "web")
     program = user.repository / "notes.py"
     working = program.read_text()
     program.write_text(working.replace("  serve()", '  sys.exit("Cannot start.")'))
@@ -156,7 +221,7 @@ def test_a_failed_release_is_replaced_by_the_previous_version(user, url):
     program.write_text(working)
     assert failed.returncode != 0
     assert "Cannot start." in failed.stdout + failed.stderr
-    assert read_web_image(user) == image
+    assert read_image(user, "web") == image
     assert json.loads(waiting.read_page(url)) == "second"
 
 
@@ -174,14 +239,34 @@ def test_the_log_of_the_failed_release_outlives_its_containers(user, url):
     )
 
 
+def test_a_rollback_loses_no_request_and_no_upload(user, url):
+    worker = read_image(user, "worker")
+
+    with lose_nothing(user, url, "rollback"):
+        user.run("azure-swarm", "rollback", "1")
+
+    assert list_versions(url) == ["first", "first"]
+    assert read_image(user, "worker") != worker
+
+
+def test_a_rotated_secret_loses_no_request_and_no_upload(user, url):
+    key = "the-rotated-signing-key"
+    setting = ("--secret", "--path", "secrets.signing_key")
+    user.run("azure-swarm", "pulumi", "config", "set", *setting, typed=key)
+
+    with lose_nothing(user, url, "rotation"):
+        user.run("azure-swarm", "up", "--keep-images")
+
+    assert ask(f"{url}:{UPLOADS_PORT}/key") == hashlib.sha256(key.encode()).hexdigest()
+    assert list_versions(url) == ["first", "first"]
+
+
 def test_a_rollback_holds_through_the_next_up(user, url):
-    user.run("azure-swarm", "rollback", "1")
-    assert json.loads(waiting.read_page(url)) == "first"
     tasks = list_task_ids(user)
 
     user.run("azure-swarm", "up")
 
-    assert json.loads(waiting.read_page(url)) == "first"
+    assert list_versions(url) == ["first", "first"]
     assert list_task_ids(user) == tasks
 
 
@@ -246,6 +331,7 @@ def test_a_secret_of_another_sandbox_stays_there(user, report, tmp_path):
     assert settings.read_bytes() == before
 
 
+@pytest.mark.long
 def test_prod_is_previewed_on_azure_and_changed_only_with_consent(
     user, report, tmp_path
 ):

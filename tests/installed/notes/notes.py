@@ -54,8 +54,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def serve():
-    server = http.server.ThreadingHTTPServer(("", 8080), Handler)
+def serve(handler=Handler):
+    server = http.server.ThreadingHTTPServer(("", 8080), handler)
     # Closing the server then waits for the requests in flight.
     server.daemon_threads = False
     stop = threading.Timer(DRAIN_SECONDS, server.shutdown)
