@@ -52,9 +52,8 @@ def open_scene(bench: Bench) -> Iterator[Scene]:
     try:
         notes.deploy(workers=_HOSTS - 1)
         assert len(set(_locate_running_tasks(notes).values())) == _HOSTS
-        # Releases by hand must find the unchanged layers in the build cache and the registry too.
-        notes.run("docker", "build", "--tag", notes.image, ".")
-        notes.run("docker", "push", notes.image)
+        # `docker build` may not share the cache of `up`, so its first release has only new layers.
+        notes.time_release(notes.release_by_hand)
         size = notes.run("docker", "image", "inspect", "-f{{.Size}}", notes.image)
         assert int(size.output) > _LEAST_IMAGE_BYTES
         yield Scene(notes, bench.runs)
