@@ -125,8 +125,8 @@ class Version:
     def list_edits(self, other: "Version") -> list[str]:
         """List the changes that can be a user's fix of another version.
 
-        A health check gains or loses its start interval, together with a longer start period,
-        when `defaultsVersion` or the hosts' engine changes. That fixes nothing.
+        The start interval and the start period of a health check also depend on
+        `defaultsVersion`, the hosts' engine and the previous state, so they fix nothing.
         """
         changes = self.list_changes(other)
         if self.can_restore(HEALTH_CHECK) and other.can_restore(HEALTH_CHECK):
@@ -192,10 +192,12 @@ class Version:
 
 
 def _differ_only_in_start(check: ApiObject, other: ApiObject) -> bool:
-    """True if one of two health checks has a start interval, and their other rules are equal."""
+    """True if either health check has a start interval, and their other rules are equal."""
     fields = {*check, *other} - {"StartInterval", "StartPeriod"}
-    is_toggled = ("StartInterval" in check) != ("StartInterval" in other)
-    return is_toggled and all(check.get(field) == other.get(field) for field in fields)
+    has_interval = "StartInterval" in check or "StartInterval" in other
+    return has_interval and all(
+        check.get(field) == other.get(field) for field in fields
+    )
 
 
 def is_same_image(image: str, other: str) -> bool:

@@ -60,9 +60,7 @@ class Applications:
 
         The result depends on the previous state.
         """
-        update = release_record.Update(
-            release_record.read_record(swarm), requests.read()
-        )
+        update = _read_update(swarm)
         by_service = {}
         for model in self.models.values():
             for key, spec in model.services.items():
@@ -179,8 +177,9 @@ def read(
             update_order.start_web_first(own, labelled)
         if rules.speeds_up_rollouts:
             engine = images.find_engine(hosts.host_image, hosts.docker_version)
-            probed = rollout_speed.probe_starting_tasks(own, engine)
-            rollout_speed.warn_of_restarts(probed, release_record.read_record(swarm))
+            update = _read_update(swarm)
+            probed = rollout_speed.probe_starting_tasks(own, engine, update)
+            rollout_speed.warn_of_restarts(probed, update.record)
             rollout_speed.update_several_at_once(projects, own, labelled)
         if rules.keeps_container_logs:
             log_retention.keep_logs(applications.models, hosts.cloud_config)
@@ -201,6 +200,11 @@ def read(
         return read_with({})
     pulumi.warn(stand_ins.WARNING)
     return stand_ins.supply(read_with)
+
+
+def _read_update(swarm: str) -> release_record.Update:
+    """Return a swarm's release record and the options of this run, without any warning."""
+    return release_record.Update(release_record.read_record(swarm), requests.read())
 
 
 def _convert(

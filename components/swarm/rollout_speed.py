@@ -5,14 +5,14 @@ interval. Swarm also replaces only one task at a time.
 """
 
 import math
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 import pulumi
 
 from azure_swarm import compose, defaults, wording
 from azure_swarm.components.host import plans, present
-from azure_swarm.components.swarm import placement, update_order
+from azure_swarm.components.swarm import placement, release_record, update_order
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service
 from azure_swarm.releases import record
@@ -24,32 +24,46 @@ _SHARE_AT_ONCE = 0.25
 
 
 def probe_starting_tasks(
-    models: Mapping[str, compose.StackSpec], engine: int | None
+    models: Mapping[str, compose.StackSpec],
+    engine: int | None,
+    update: release_record.Update | None = None,
 ) -> list[str]:
     """Probe starting tasks every second, and list the names of the services that this changes.
 
     `engine` is the hosts' major Docker version, or None if their image does not determine it.
     In that case the previous state decides, so the first deployment has no start interval.
+
+    A service keeps a deployed start interval when its order changes, which would otherwise
+    restart it with downtime.
     """
     engine = engine or present.find_oldest_engine()
     if engine is None or engine < _FIRST_ENGINE_WITH_START_INTERVAL:
         return []
     names = []
     for model in models.values():
-        for key in _list_starting_first(model):
+        for key in _list_checked_web_services(model):
+            spec = model.services[key]
+            deployed_period = _find_deployed_period(spec["Name"])
+            if not update_order.starts_first(spec) and not deployed_period:
+                continue
             timings = _find_timings(model, key)
-            if not timings or "StartInterval" in timings:
+            if (
+                not timings
+                or "StartInterval" in timings
+                or timings["Interval"] <= _SECOND
+            ):
                 continue
-            if timings["Interval"] <= _SECOND:
-                continue
-            service = Service(model.services[key])
+
+            check = Service(spec).health_check
+            period = _extend_start_period(timings)
+            if "StartPeriod" not in check and _may_run_older_image(
+                update, spec["Name"]
+            ):
+                period = max(period, deployed_period)
             # The engine takes the other fields, including the test, from the image.
-            model.services[key]["TaskTemplate"]["ContainerSpec"]["Healthcheck"] = {
-                **service.health_check,
-                "StartInterval": _SECOND,
-                "StartPeriod": _extend_start_period(timings),
-            }
-            names.append(service.name)
+            start = {"StartInterval": _SECOND, "StartPeriod": period}
+            spec["TaskTemplate"]["ContainerSpec"]["Healthcheck"] = {**check, **start}
+            names.append(spec["Name"])
     return names
 
 
@@ -86,12 +100,14 @@ def update_several_at_once(
     planned = placement.plan_services(models, hosts)
     for project in projects:
         model = models[project.stack]
-        for key in _list_starting_first(model):
+        for key in _list_checked_web_services(model):
             spec = model.services[key]
             service = Service(spec)
             tasks = math.ceil(service.tasks.low * _SHARE_AT_ONCE)
             deploy = project.services[key].get("deploy", {})
-            if tasks <= 1 or _sets_pace(deploy.get("update_config")):
+            if tasks <= 1 or not update_order.starts_first(spec):
+                continue
+            if _sets_pace(deploy.get("update_config")):
                 continue
             if not update_order.has_capacity(service, planned, tasks):
                 continue
@@ -102,12 +118,18 @@ def update_several_at_once(
                 rollback["Parallelism"] = tasks
 
 
-def _list_starting_first(model: compose.StackSpec) -> Iterator[str]:
-    """List the web services whose old tasks serve until the new tasks are healthy."""
-    for key in update_order.list_web_services(model):
-        starts_first = update_order.starts_first(model.services[key])
-        if starts_first and update_order.has_health_check(model, key):
-            yield key
+def _list_checked_web_services(model: compose.StackSpec) -> list[str]:
+    keys = update_order.list_web_services(model)
+    return [key for key in keys if update_order.has_health_check(model, key)]
+
+
+def _may_run_older_image(update: release_record.Update | None, name: str) -> bool:
+    """True if a service's image may be a slower starter than the checkout's Dockerfile says."""
+    if update is None:
+        return False
+    is_promoted = update.record.promotion and not update.request.build
+    is_kept = update.keeps_images or name in update.record.holds
+    return bool(is_promoted or update.request.promotion or is_kept)
 
 
 def _find_timings(model: compose.StackSpec, key: str) -> dict[str, Any]:
@@ -138,6 +160,15 @@ def _extend_start_period(timings: Mapping[str, Any]) -> int:
 
 def _sets_pace(policy: Mapping[str, Any] | None) -> bool:
     return any((policy or {}).get(key) is not None for key in ("parallelism", "delay"))
+
+
+def _find_deployed_period(name: str) -> int:
+    """Return a service's start period if the previous state probes it every second, or else 0."""
+    for spec in present.list_specs(name):
+        check = Service(spec).health_check
+        if check.get("StartInterval") == _SECOND:
+            return int(check.get("StartPeriod", 0))
+    return 0
 
 
 def _runs_without_start_interval(name: str) -> bool:

@@ -2,6 +2,7 @@
 
 import pytest
 
+from azure_swarm.engine_api import Service
 from tests.team import notes
 from tests.team.lab import WEB
 
@@ -10,8 +11,8 @@ RESTARTS = (
 )
 
 
-def make_site(path="up", **timings):
-    check = {"test": f"curl -f localhost:3000/{path}", **timings}
+def make_site(path="up"):
+    check = {"test": f"curl -f localhost:3000/{path}"}
     return {"web": WEB | {"ports": ["80:3000"], "healthcheck": check}}
 
 
@@ -55,10 +56,51 @@ def test_another_version_keeps_the_rollback_of_a_health_check(fast_lab, before, 
     assert RESTARTS not in output
 
 
-def test_a_longer_start_period_is_still_a_fix(fast_lab):
+def test_another_test_is_still_a_fix(fast_lab):
     ada = roll_back_a_new_check(fast_lab, 3)
-    ada.compose(make_site("health", start_period="5m"))
+    ada.compose(make_site("ready"))
 
     ada.must("up -s dev --yes")
 
     assert fast_lab.running()["web"] == "v2"
+
+
+def write_dockerfile(checkout, version, flags):
+    checkout.code(version)
+    checkout.write("web/Dockerfile", f"FROM scratch\nHEALTHCHECK {flags} CMD check\n")
+    checkout.commit()
+
+
+def read_start_period(lab, stack):
+    return Service(lab.specs(stack)["notes_web"]).health_check["StartPeriod"] / 10**9
+
+
+def test_an_older_image_keeps_its_start_period_while_main_has_a_shorter_one(fast_lab):
+    ada = fast_lab.start({"web": WEB | {"ports": ["80:3000"]}}, stacks=("test", "prod"))
+    write_dockerfile(ada, "v1", "--start-period=5m")
+    ada.must("up -s test --yes")
+    ada.must("promote --from test -s prod --yes")
+    tasks = [fast_lab.tasks("notes_web", stack) for stack in ("test", "prod")]
+    write_dockerfile(ada, "v2", "--retries=3")
+
+    ada.must("up -s test --keep-images --yes")
+    ada.must("up -s prod --yes")
+
+    assert [fast_lab.tasks("notes_web", stack) for stack in ("test", "prod")] == tasks
+    ada.must("up -s test --yes")
+    assert read_start_period(fast_lab, "test") == 30
+    assert read_start_period(fast_lab, "prod") == 300 + 30 + 30
+
+
+def test_a_service_that_no_longer_starts_first_does_not_restart_for_that(fast_lab):
+    web = make_site()["web"] | {"mem_reservation": "1g"}
+    ada = fast_lab.start({"web": web, "worker": WEB | {"mem_reservation": "512m"}})
+    ada.release("v1")
+    tasks = fast_lab.tasks("notes_web")
+    assert notes.read_web(fast_lab).starts_first
+    ada.compose({"web": web, "worker": WEB | {"mem_reservation": "2560m"}})
+
+    ada.must("up -s dev --yes")
+
+    assert not notes.read_web(fast_lab).starts_first
+    assert fast_lab.tasks("notes_web") == tasks
