@@ -6,12 +6,25 @@ because YAML anchors also put it on databases.
 """
 
 import contextlib
+import re
 
-from azure_swarm.engine_api import ApiObject, Service, automation, homes, roles
+from azure_swarm.engine_api import (
+    ApiObject,
+    Service,
+    automation,
+    databases,
+    homes,
+    names,
+    roles,
+)
 
 LABEL = "azure-swarm.overlap"
 """The deploy label that says whether a web service's tasks may overlap: true or false."""
 RISK = "That is safe for uploads, but can corrupt SQLite or a search index."
+# These speak HTTP like a web service, but each process must be alone with its files.
+_DATA_STORE = re.compile(
+    r"(^|/)(chroma|meilisearch|milvus|minio|prometheus|qdrant|solr|typesense|weaviate)$"
+)
 
 
 def has_consent(spec: ApiObject) -> bool:
@@ -30,12 +43,16 @@ def needs_answer(spec: ApiObject) -> bool:
     """True for a web service with files whose tasks could overlap, but that has no label."""
     if LABEL in Service(spec).labels or not homes.list_written_homes(spec):
         return False
-    return roles.is_web(spec, is_needed=True) and not find_obstacle(spec)
+    is_fpm = "fpm" in str(Service(spec).health_check.get("Test"))
+    return (is_fpm or roles.is_web(spec, is_needed=True)) and not find_obstacle(spec)
 
 
 def find_obstacle(spec: ApiObject) -> str:
     """Return why the tasks of a service never overlap, even with consent, or an empty string."""
-    if not roles.may_serve_web(spec):
+    # The label has the image as the file names it, even if a copy of it runs.
+    image = Service(spec).labels.get(databases.IMAGE_LABEL, "")
+    _, repository, _ = names.split_reference(image)
+    if not roles.may_serve_web(spec) or _DATA_STORE.search(repository):
         return "it is recognized as a database, a worker or a job"
     for home in homes.list_written_homes(spec):
         if home.kind is homes.Kind.HOST:

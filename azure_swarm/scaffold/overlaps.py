@@ -30,7 +30,9 @@ def adapt(
             _ask_for_consent(key, problem, ask, adaptation)
         else:
             adaptation.warnings.append(
-                f"{problem} To prevent that, give it a health check, and run init again."
+                f"{problem} To prevent that, give it a health check and the deploy label "
+                f'{overlap.LABEL}: "true", with which its old and its new version use those '
+                f"files at the same time. {overlap.RISK}"
             )
 
 

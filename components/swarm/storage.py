@@ -19,14 +19,15 @@ from azure_swarm.engine_api import (
     overlap,
 )
 
-_ORDERED = ("UpdateConfig", "RollbackConfig")
+POLICIES = ("UpdateConfig", "RollbackConfig")
+"""The fields of a ServiceSpec that have an update order."""
 
 
 def stop_first(spec: dict[str, Any]) -> bool:
     """Switch a service to stop-first if it must, and return whether the spec changed."""
     if not must_stop_first(spec):
         return False
-    for field in _ORDERED:
+    for field in POLICIES:
         if field in spec:
             spec[field] = {**spec[field], "Order": "stop-first"}
     return True
@@ -40,7 +41,7 @@ def must_stop_first(spec: ApiObject) -> bool:
 
 def _starts_first(spec: ApiObject) -> bool:
     """True if a single-task service uses `start-first` for updates or rollbacks."""
-    orders = [(spec.get(field) or {}).get("Order") for field in _ORDERED]
+    orders = [(spec.get(field) or {}).get("Order") for field in POLICIES]
     return Service(spec).is_single and "start-first" in orders
 
 

@@ -21,8 +21,6 @@ from azure_swarm.engine_api import (
     rollout_status,
 )
 
-_POLICIES = ("UpdateConfig", "RollbackConfig")
-
 
 def start_web_first(
     models: Mapping[str, compose.StackSpec],
@@ -136,5 +134,5 @@ def _find_doubt(
 
 
 def _start_first(spec: dict[str, Any]) -> None:
-    for policy in _POLICIES:
+    for policy in storage.POLICIES:
         spec[policy] = {"Parallelism": 1, "Order": "start-first"} | spec.get(policy, {})

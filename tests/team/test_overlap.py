@@ -19,6 +19,7 @@ SITE = {
     "deploy": FAST,
 }
 ANCHORED = {"update_config": {"monitor": "1s", "order": "start-first"}}
+FPM = {"ports": [], "healthcheck": {"test": "php-fpm-healthcheck"}}
 OVERRIDE = "deploy/compose.override.yaml"
 
 
@@ -38,9 +39,17 @@ def count_fewest_tasks(lab, checkout, command):
     return min(counts)
 
 
-@pytest.mark.parametrize("deploy", [FAST, ANCHORED], ids=["plain", "start-first"])
-def test_the_lines_of_the_preview_end_the_downtime(fast_lab, deploy):
-    ada = fast_lab.start({"web": SITE | {"deploy": deploy}}, volumes=notes.VOLUMES)
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {},
+        {"deploy": ANCHORED},
+        pytest.param(FPM, marks=pytest.mark.long),
+    ],
+    ids=["plain", "start-first", "PHP-FPM"],
+)
+def test_the_lines_of_the_preview_end_the_downtime(fast_lab, keys):
+    ada = fast_lab.start({"web": SITE | keys}, volumes=notes.VOLUMES)
     ada.release("v1")
     ada.code("v2")
 

@@ -135,6 +135,7 @@ def test_a_service_with_files_overlaps_on_the_storage_host_with_consent(
             "recognized as a database",
         ),
         ({"volumes": ["data:/var/lib/mysql"]}, "recognized as a database"),
+        ({"image": "getmeili/meilisearch:v1"}, "recognized as a database"),
         ({"command": "celery worker"}, "a worker"),
         ({"volumes": ["/srv/files:/data"]}, "'/srv/files' is not on the data disk"),
         ({"deploy": {"replicas": 2}}, "'app_data' is not on the data disk"),

@@ -146,7 +146,7 @@ def test_a_development_setup_is_adapted(repo):
     assert "edge" not in repo.model.networks
     assert repo.draft.changes.warnings == [
         "Service 'mail' is disabled, so connections to it fail, and an nginx that names it does not start. Check these users of it: SMTP_HOST of web, web.",
-        "Service 'web' is down in every release, because it writes to /app/uploads. To prevent that, give it a health check, and run init again.",
+        "Service 'web' is down in every release, because it writes to /app/uploads. To prevent that, give it a health check and the deploy label azure-swarm.overlap: \"true\", with which its old and its new version use those files at the same time. That is safe for uploads, but can corrupt SQLite or a search index.",
         "Development settings can expose secrets, or keep a service from starting. Change them in the override file before you deploy to Azure: web (DEBUG, runserver).",
     ]
 

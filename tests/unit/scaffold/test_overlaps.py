@@ -1,6 +1,9 @@
 """`init` names a web service whose files cause downtime, and stores the answer about an overlap."""
 
+import re
+
 import pytest
+import yaml
 
 from azure_swarm.engine_api import overlap
 from azure_swarm.scaffold import choices
@@ -35,15 +38,17 @@ def test_without_a_terminal_the_consent_is_a_comment(repo):
     assert enabled.labels["team"] == "web"
 
 
-def test_a_site_without_a_health_check_is_asked_once_it_has_one(repo):
+def test_a_site_without_a_health_check_gets_a_warning_instead_of_a_question(repo):
     repo.adapt({"site": UNCHECKED}, answer(), **VOLUMES)
     (warning,) = [text for text in repo.draft.changes.warnings if "is down" in text]
-    repo.write({"Dockerfile": "FROM python:3\nHEALTHCHECK CMD true"})
+    label = yaml.safe_load(re.search(r'deploy label (\S+: "true")', warning)[1])
 
-    (entry,) = repo.adapt_again().entries
+    services = repo.adapt(
+        {"site": SITE | {"deploy": {"labels": label}}}, answer(), **VOLUMES
+    )
 
-    assert "give it a health check, and run init again" in warning
-    assert entry.path == ("services", "site", "deploy", "labels", overlap.LABEL)
+    assert overlap.has_consent(services["site"].source)
+    assert repo.draft.changes.warnings == []
 
 
 @pytest.mark.parametrize(
