@@ -54,7 +54,8 @@ def probe_starting_tasks(
             ):
                 continue
 
-            check = Service(spec).health_check
+            service = Service(spec)
+            check = service.health_check
             period = _extend_start_period(timings)
             if "StartPeriod" not in check and _may_run_older_image(
                 update, spec["Name"]
@@ -62,7 +63,8 @@ def probe_starting_tasks(
                 period = max(period, deployed_period)
             # The engine takes the other fields, including the test, from the image.
             start = {"StartInterval": _SECOND, "StartPeriod": period}
-            spec["TaskTemplate"]["ContainerSpec"]["Healthcheck"] = {**check, **start}
+            container = {**service.container, "Healthcheck": {**check, **start}}
+            spec.update(service.copy_with("ContainerSpec", container))
             names.append(spec["Name"])
     return names
 
