@@ -88,19 +88,17 @@ def test_a_rollback_needs_no_registry_if_the_host_has_the_image(fast_lab, monkey
     assert list_pulled(fast_lab) == ["v2"]
 
 
-@pytest.mark.long
-def test_a_scheduled_job_that_never_ran_blocks_no_rollback_in_an_outage(
-    fast_lab, monkeypatch
-):
+def test_services_without_tasks_block_no_rollback_in_an_outage(fast_lab, monkeypatch):
     labels = {"swarm.cronjob.enable": "true", "swarm.cronjob.schedule": "0 4 * * *"}
     report = {"build": "web", "deploy": {"mode": "replicated-job", "labels": labels}}
-    ada = fast_lab.start({"web": WEB, "worker": WEB, "report": report})
+    console = {"build": "web", "deploy": {"replicas": 0}}
+    ada = fast_lab.start({"web": WEB, "console": console, "report": report})
     notes.release(ada, "v1", "v2")
     with monkeypatch.context() as patch:
         stop_registry(fast_lab, patch)
         ada.must("rollback --yes")
 
-    assert fast_lab.running() == {"web": "v1", "worker": "v1", "report": "v1"}
+    assert fast_lab.running() == {"web": "v1", "console": "v1", "report": "v1"}
 
 
 def test_a_rollback_without_registry_and_image_changes_nothing(fast_lab, monkeypatch):

@@ -196,8 +196,11 @@ class Rollback:
             # An old version that no longer starts must not end the running one.
             restore_failed_updates=True,
         )
+        client = SwarmClient(hosts, swarm.managers, allowed)
+        # SSH knows existing hosts by these names, which may be longer than their hostnames.
+        client.planned_hosts = list(swarm.nodes)
         source = SwarmClientSource()
-        source.set(SwarmClient(hosts, swarm.managers, allowed))
+        source.set(client)
         return source
 
     def _create_config(
@@ -278,7 +281,8 @@ async def _can_skip_registry(
     client: SwarmClient, service: release_state.Entry, image: str
 ) -> bool:
     """True if a service's hosts have an image, or its update starts no task."""
-    if automation.find_schedule(state.reveal(service["inputs"]["spec"])):
+    spec = Service(state.reveal(service["inputs"]["spec"]))
+    if automation.find_schedule(spec.source) or not spec.tasks.high:
         return True
     return await pulls.is_on_hosts(client, service["id"], image)
 

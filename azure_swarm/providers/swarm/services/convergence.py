@@ -30,7 +30,8 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     ignore_missing,
 )
 
-_LONGEST_FAILURE = 120
+LONGEST_FAILURE = 120
+"""For how many seconds tasks or pulls may keep failing before an update fails."""
 _MOST_RESTARTS = 3
 _NODES_SECONDS = 1
 
@@ -141,7 +142,7 @@ async def wait_until_complete(
                 f"tasks{rollout_status.quote_errors(tasks)}."
             )
         if course.keeps_failing:
-            loop = f"tasks have been exiting repeatedly for {_LONGEST_FAILURE} s"
+            loop = f"tasks have been exiting repeatedly for {LONGEST_FAILURE} s"
             raise _Failure(f"failed: {loop}{rollout_status.quote_errors(failed)}.")
 
         # If the hosts are full, `room` lets the update finish. The managers do not autoscale a
@@ -275,7 +276,7 @@ class _Course:
     def keeps_failing(self) -> bool:
         """Whether another task has just failed, at least two minutes after the first failure."""
         seconds = waiting.get_time() - self._first_failure
-        return self.has_new_failure and seconds >= _LONGEST_FAILURE
+        return self.has_new_failure and seconds >= LONGEST_FAILURE
 
 
 async def find_failure(client: SwarmClient, service_id: str) -> str | None:

@@ -31,12 +31,10 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     ignore_missing,
 )
 
-# A host that needs longer to say whether it has an image is left to swarm.
+# How long a rollout waits for a host that it can do without: for its response, and its pull.
 _ANSWER_SECONDS = 3
-# How long a rollout waits for a pull that it can do without.
 _OPTIONAL_SECONDS = 60
-# How long a rollout lets pulls fail, and swarm's default delay between them.
-_FAILURE_SECONDS = 120
+# Swarm's default delay between failed pulls.
 _RETRY_SECONDS = 5
 _FEWEST_HOSTS = 3
 
@@ -114,11 +112,13 @@ def _get_host(client: SwarmClient, node: ApiObject) -> str:
 async def is_on_hosts(client: SwarmClient, service_id: str, image: str) -> bool:
     """True if a service's hosts have an image, so that it can start without its registry.
 
-    Hosts that do not respond are ignored. If no task runs, any suitable host is enough.
+    Hosts that do not respond are ignored. Any suitable host is enough if no task runs, or if the
+    old tasks keep serving while swarm looks for that host.
     """
     service, tasks, nodes = await convergence.read_service(client, service_id)
     serving = {task["NodeID"] for task in tasks if Task(task).keeps_running}
-    asked = serving or rollout_status.list_eligible(service, nodes)
+    stops_tasks = bool(serving) and not Service(service).starts_first
+    asked = serving if stops_tasks else rollout_status.list_eligible(service, nodes)
     answers = []
 
     async def ask(node: ApiObject) -> None:
@@ -126,17 +126,12 @@ async def is_on_hosts(client: SwarmClient, service_id: str, image: str) -> bool:
             answers.append(await _has_image(client, _get_host(client, node), image))
 
     await asyncio.gather(*(ask(node) for node in nodes if node["ID"] in asked))
-    return any(answers) and (all(answers) or not serving)
+    return any(answers) and (all(answers) or not stops_tasks)
 
 
 async def _has_image(client: SwarmClient, host: str, image: str) -> bool:
-    """True if a host has an image. Raises `HostUnreachable` unless the host responds promptly."""
-    try:
-        async with asyncio.timeout(_ANSWER_SECONDS):
-            engine = await client.hosts.engine(host)
-            found = await ignore_missing(engine.request("GET", f"/images/{image}/json"))
-    except TimeoutError as error:
-        raise HostUnreachable(f"no response within {_ANSWER_SECONDS} s") from error
+    engine = await client.hosts.engine(host)
+    found = await ignore_missing(engine.request("GET", f"/images/{image}/json"))
     return found is not None
 
 
@@ -162,6 +157,7 @@ class Pulls:
     def __init__(self, source: SwarmClientSource) -> None:
         self._source = source
         self._attempts: dict[tuple[str, ...], _Attempt] = {}
+        self._responding: set[str] = set()
         self._unreachable: set[str] = set()
 
     def start(self, plan: Plan) -> dict[str, _Attempt]:
@@ -215,9 +211,11 @@ class Pulls:
         error = kit.ResourceError(f"the pull took longer than {limit:g} s")
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(limit):
+                if not is_required and not await self._wait_for_response(host, attempt):
+                    return HostUnreachable(f"no response within {_ANSWER_SECONDS} s")
                 # Shield the shared attempt, so that one caller does not cancel it for all.
                 error = await asyncio.shield(attempt)
-                deadline = waiting.get_time() + _FAILURE_SECONDS
+                deadline = waiting.get_time() + convergence.LONGEST_FAILURE
                 while (
                     is_required
                     and _is_transient(error)
@@ -226,6 +224,14 @@ class Pulls:
                     await asyncio.sleep(_RETRY_SECONDS)
                     error = await asyncio.shield(self._share(plan, host))
         return error
+
+    async def _wait_for_response(self, host: str, attempt: _Attempt) -> bool:
+        """Return whether a host responds promptly. Otherwise, its attempt continues unawaited."""
+        await asyncio.wait([attempt], timeout=_ANSWER_SECONDS)
+        if attempt.done() or host in self._responding:
+            return True
+        self._unreachable.add(host)
+        return False
 
     def _share(self, plan: Plan, host: str) -> _Attempt:
         """Return the attempt that is under way for this host and image, or start another."""
@@ -238,10 +244,14 @@ class Pulls:
         """Pull the image unless the host has it, and return the error, if any."""
         client = self._source.get()
         try:
-            if not await _has_image(client, host, plan.image):
+            has_image = await _has_image(client, host, plan.image)
+            self._responding.add(host)
+            self._unreachable.discard(host)
+            if not has_image:
                 await pull(client, host, plan.image, plan.login, math.inf)
         except kit.ResourceError as error:
             if isinstance(error, HostUnreachable):
+                self._responding.discard(host)
                 self._unreachable.add(host)
             return error
         return None

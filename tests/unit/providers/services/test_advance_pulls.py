@@ -215,12 +215,40 @@ def test_a_restart_with_a_pinned_tag_needs_no_pull(provider):
     assert _list_pulling(provider) == []
 
 
-def test_a_host_without_ssh_is_given_three_seconds(provider):
+def test_a_host_without_ssh_delays_a_start_first_update_by_three_seconds(provider):
+    web = _create(provider, _spec(_OLD))
+    provider.machines.all["worker-1"].drops_ssh = True
+    spec = _spec(_NEW, order="start-first")
+
+    assert _time_write(provider, web, spec=spec) == pytest.approx(3)
+    assert list(_index_running(provider).values()) == [_NEW] * 3
+
+
+def test_a_host_without_ssh_blocks_no_stop_first_update(provider):
     web = _create(provider, _spec(_OLD))
     provider.machines.all["worker-1"].drops_ssh = True
 
-    assert _time_write(provider, web, spec=_spec(_NEW)) == pytest.approx(3)
+    provider.update(web, spec=_spec(_NEW))
+
     assert list(_index_running(provider).values()) == [_NEW] * 3
+
+
+def test_a_host_with_a_slow_login_keeps_its_task_if_it_cannot_pull(
+    provider, monkeypatch
+):
+    web = _create(provider, _spec(_OLD))
+    _cut_registry(provider, "worker-1")
+    open_engine = provider.machines.engine
+
+    async def log_in_slowly(host):
+        await asyncio.sleep(10 if host == "worker-1" else 0)
+        return await open_engine(host)
+
+    monkeypatch.setattr(provider.machines, "engine", log_in_slowly)
+
+    error, _ = _refuse(provider, web, _spec(_NEW))
+
+    assert "Host 'worker-1' could not pull it" in error
 
 
 def _drain(provider, _spec):
