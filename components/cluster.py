@@ -32,6 +32,7 @@ from azure_swarm.components.swarm import (
     port_lists,
     promoted_images,
     readiness,
+    release_record,
     requirements,
     running_applications,
     schedules,
@@ -475,6 +476,9 @@ class Cluster:
         entries = list(self._public_ports)
         if self._site_options.sites:
             entries += port_lists.OF_SITES
+            recorded = release_record.read_record(self._swarm_name).services
+            declared = [spec["Name"] for spec in self.specs]
+            exposure.refuse_closed_site_ports([*recorded, *declared], before)
         planned = forwarding.make_forwarding(
             models,
             volume_disk.label_host(self._plan),

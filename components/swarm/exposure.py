@@ -1,12 +1,34 @@
-"""Builds preview messages about ports open or closed to the internet, without side effects."""
+"""Builds the messages and refusals about ports that are open or closed to the internet."""
 
 import json
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from azure_swarm import compose, wording
+from azure_swarm.components import inputs
+from azure_swarm.components.host import present
 from azure_swarm.components.swarm import forwarding, port_lists
 from azure_swarm.compose import published_ports
-from azure_swarm.engine_api import Service, databases
+from azure_swarm.engine_api import Service, databases, routing
+
+
+def refuse_closed_site_ports(
+    services: Iterable[str], before: Collection[port_lists.Port]
+) -> None:
+    """Raise a `ComponentError` if opening the ports of `sites` would expose a private service.
+
+    The ports open when the update begins, but the proxies take them over last. `before` has the
+    ports that the load balancer forwards, and `services` are looked up in the previous state.
+    """
+    closed = port_lists.read_list(port_lists.OF_SITES) - set(before)
+    for name in sorted(set(services) - {routing.PROXY}):
+        for spec in present.list_specs(name):
+            for _, number in sorted(closed.intersection(Service(spec).published)):
+                raise inputs.ComponentError(
+                    f"Service '{name}' publishes port {number}, which is closed to the internet. "
+                    f"Turning on {wording.spell('sites')} would open that port before the "
+                    "proxies protect it. First remove the port from the service, and deploy "
+                    "that change alone."
+                )
 
 
 class Exposure:

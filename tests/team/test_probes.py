@@ -128,6 +128,39 @@ def test_the_proxy_takes_port_80_when_no_task_has_it_any_more(fast_lab):
     assert set(without_ports).isdisjoint(with_ports)
 
 
+def test_a_new_proxy_in_host_mode_does_not_wait_for_tasks_without_the_port(fast_lab):
+    ada = start(fast_lab, _PUBLISHED)
+    port = {"target": 80, "published": 80, "mode": "host"}
+    edge = {"image": "nginx:1", "ports": [port], "deploy": FAST}
+    ada.compose({"web": WEB, "edge": edge})
+    web = watch_starts(fast_lab, "notes_web", lambda _: memory_tasks._now())
+    edges = watch_starts(fast_lab, "notes_edge", lambda _: memory_tasks._now())
+
+    ada.release("v2")
+
+    assert list_publishers(fast_lab) == ["notes_edge"]
+    assert edges[-1] - web[0] < 10
+
+
+def test_sites_do_not_open_the_closed_port_of_a_running_service(fast_lab):
+    ada = start(fast_lab, _PUBLISHED, publicPorts=[])
+    ada.compose({"web": make_site("web")})
+    ada.set("dev", sites="true", publicPorts=[80, 443])
+
+    refused = ada.run("up --yes")
+
+    assert refused.code == 1
+    assert "First remove the port from the service" in refused.text
+    assert not world._read_records(
+        fast_lab._records, "azure-native:network:LoadBalancer"
+    )
+    ada.set("dev", sites=None, publicPorts=[])
+    ada.must("up --yes")
+    ada.set("dev", sites="true", publicPorts=[80, 443])
+    ada.must("up --yes")
+    assert list_publishers(fast_lab) == ["sites_proxy"]
+
+
 def test_certificates_are_requested_again_once_the_proxy_has_port_80(fast_lab):
     ada = start(fast_lab, _PUBLISHED)
     ada.compose({"web": make_site("web")})

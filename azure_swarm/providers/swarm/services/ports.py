@@ -155,31 +155,27 @@ async def release(client: SwarmClient, moves: Iterable[Move]) -> None:
 
     Host-mode ports are skipped, because `free_node` transfers them one node at a time.
     """
-    blockers: dict[str, set[str]] = {}
+    blockers = set()
     for move in moves:
         if move.both_in_host_mode:
             continue
-        holder_id = move.holder["ID"]
+        alter = functools.partial(_drop_port, port=move.port)
+        await ignore_missing(client.change(f"/services/{move.holder['ID']}", alter))
         # Every node listens on an ingress port until the last task that has it has ended, and
         # a task with that port in host mode would fail to start.
-        if move.to_host_mode and holder_id not in blockers:
-            tasks = await client.list_tasks({"service": [holder_id]})
-            blockers[holder_id] = {task["ID"] for task in tasks}
-        alter = functools.partial(_drop_port, port=move.port)
-        await ignore_missing(client.change(f"/services/{holder_id}", alter))
-    for holder_id, task_ids in blockers.items():
-        await ignore_missing(_wait_for_end(client, holder_id, task_ids))
+        if move.to_host_mode:
+            blockers.add(move.holder["ID"])
+    for holder_id in sorted(blockers):
+        await ignore_missing(_wait_for_outdated_tasks(client, holder_id))
 
 
-async def _wait_for_end(
-    client: SwarmClient, service_id: str, task_ids: set[str]
-) -> None:
-    """Wait until none of the given tasks runs, unless their replacement stalls."""
+async def _wait_for_outdated_tasks(client: SwarmClient, service_id: str) -> None:
+    """Wait until the tasks of a service's earlier specs have ended, unless its update stalls."""
 
     async def probe(_waiter: waiting.Waiter) -> bool | None:
-        _, tasks, nodes = await convergence.poll_service(client, service_id)
-        alive = {task["ID"] for task in rollout_status.list_alive(tasks, nodes)}
-        return alive.isdisjoint(task_ids) or None
+        service, tasks, nodes = await convergence.poll_service(client, service_id)
+        alive = rollout_status.list_alive(tasks, nodes)
+        return all(rollout_status.runs_wanted(service, task) for task in alive) or None
 
     with contextlib.suppress(waiting.DeadlineReached):
         await waiting.wait_for("the port to be free", probe, seconds=_RELEASE_SECONDS)
