@@ -134,13 +134,15 @@ def test_equal_builds_and_their_pushes_wait_for_the_first(fast_lab, monkeypatch)
 
     observe(images._Build)
     observe(images._Push)
+    ada.code("v2", "api")
 
     ada.release("v2")
 
     position = steps.index
     assert position("notes_web-build ends") < position("notes_worker-build begins")
     assert position("notes_web-push ends") < position("notes_worker-push begins")
-    assert position("notes_web-push begins") < position("notes_worker-build ends")
+    assert position("notes_api-push ends") < position("notes_web-push begins")
+    assert position("notes_api-push begins") < position("notes_worker-build ends")
 
 
 @pytest.mark.long

@@ -318,27 +318,6 @@ def test_an_invalid_service_name_is_refused_with_file_and_line(file):
     )
 
 
-def test_the_other_images_are_pushed_after_the_first(tmp_path):
-    (tmp_path / "Dockerfile").write_text("FROM debian:bookworm-slim\n")
-    build = compose.Build(context=tmp_path, dockerfile="Dockerfile", args={}, target="")
-    names = ("api", "store", "web")
-    model = samples.make_model(
-        services={name: samples.make_service("") for name in names},
-        builds=dict.fromkeys(names, build),
-    )
-
-    deployed = testing.deploy(
-        lambda: _create_stack(model, {"registry": samples.create_registry()})
-    )
-
-    pushes = deployed.all("docker:index/registryImage:RegistryImage")
-    assert ["shop_api-push" in push.depends_on for push in pushes] == [
-        False,
-        True,
-        True,
-    ]
-
-
 def test_a_build_without_a_registry_is_refused(tmp_path):
     assert samples.refusal_of(_program(_built_model(tmp_path))) == (
         "ComposeStack 'shop': registry must be given, "
