@@ -54,5 +54,6 @@ def _ask_for_consent(
     else:
         adaptation.entries.append(override.Entry(path, "true", is_active=False))
         adaptation.open_choices.append(
-            f"{question} If it is safe, enable the label {overlap.LABEL}."
+            f"{question} If it is safe, enable the label {overlap.LABEL}. "
+            "You can also deploy without an answer."
         )

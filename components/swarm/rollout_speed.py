@@ -47,24 +47,15 @@ def probe_starting_tasks(
             if not update_order.starts_first(spec) and not deployed_period:
                 continue
             timings = _find_timings(model, key)
-            if (
-                not timings
-                or "StartInterval" in timings
-                or timings["Interval"] <= _SECOND
-            ):
+            is_slow = timings.get("Interval", 0) > _SECOND
+            if not is_slow or "StartInterval" in timings:
                 continue
 
-            service = Service(spec)
-            check = service.health_check
             period = _extend_start_period(timings)
-            if "StartPeriod" not in check and _may_run_older_image(
-                update, spec["Name"]
-            ):
+            is_inherited = "StartPeriod" not in Service(spec).health_check
+            if is_inherited and _may_run_older_image(update, spec["Name"]):
                 period = max(period, deployed_period)
-            # The engine takes the other fields, including the test, from the image.
-            start = {"StartInterval": _SECOND, "StartPeriod": period}
-            container = {**service.container, "Healthcheck": {**check, **start}}
-            spec.update(service.copy_with("ContainerSpec", container))
+            spec.update(_add_start_interval(Service(spec), period))
             names.append(spec["Name"])
     return names
 
@@ -158,6 +149,13 @@ def _extend_start_period(timings: Mapping[str, Any]) -> int:
     period = timings["StartPeriod"]
     last_exempt_probe_end = period + timings["Timeout"] if period else 0
     return int(last_exempt_probe_end + timings["Interval"])
+
+
+def _add_start_interval(service: Service, period: int) -> dict[str, Any]:
+    """Return a service's spec with the start interval. The test may still come from the image."""
+    check = {**service.health_check, "StartInterval": _SECOND, "StartPeriod": period}
+    container = {**service.container, "Healthcheck": check}
+    return service.copy_with("ContainerSpec", container)
 
 
 def _sets_pace(policy: Mapping[str, Any] | None) -> bool:
