@@ -5,7 +5,6 @@ import asyncio
 import pytest
 
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import pulls
 from tests.doubles import memory_tasks, swarm_provider, virtual_time
 
 pytestmark = pytest.mark.slow
@@ -27,12 +26,6 @@ def provider():
     provider = swarm_provider.SwarmProvider("manager-0", "worker-0")
     provider.join_all()
     return provider
-
-
-@pytest.fixture
-def only_swarm_pulls(monkeypatch):
-    """No host responds in time to pull before the rollout."""
-    monkeypatch.setattr(pulls, "_ANSWER_SECONDS", 0)
 
 
 def _create(provider, spec, **options):

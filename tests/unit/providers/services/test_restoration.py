@@ -9,7 +9,6 @@ import pytest
 from azure_swarm import hints, values
 from azure_swarm.engine_api import Service, Task
 from azure_swarm.providers import kit
-from azure_swarm.providers.swarm.services import pulls
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import memory_tasks, swarm_provider
 
@@ -84,11 +83,8 @@ def _leave_broken(provider, service, *specs):
         ({"template": {"Placement": {"Constraints": ["node.id==x"]}}}, "not converge"),
     ],
 )
-def test_every_kind_of_failure_is_restored(
-    provider, monkeypatch, action, order, change, cause
-):
-    # Otherwise a missing image would be refused before a `stop-first` update.
-    monkeypatch.setattr(pulls, "_ANSWER_SECONDS", 0)
+@pytest.mark.usefixtures("only_swarm_pulls")
+def test_every_kind_of_failure_is_restored(provider, action, order, change, cause):
     update = {"Order": order, **action}
     service = _create(provider, _spec(update=update), timeoutSeconds=30)
     before = _live(provider)
