@@ -108,6 +108,7 @@ def _observe(team):
 
 
 @pytest.mark.parametrize("outcome", ["killed", "failed"])
+@pytest.mark.long
 def test_a_repair_of_a_locked_swarm_keeps_the_images_of_an_unrecorded_update(
     fast_lab, hosts, outcome
 ):
@@ -122,6 +123,7 @@ def test_a_repair_of_a_locked_swarm_keeps_the_images_of_an_unrecorded_update(
 
 
 @pytest.mark.parametrize("outcome", ["killed", "failed"])
+@pytest.mark.long
 def test_a_repair_waits_for_a_new_jump_host_to_find_the_running_images(
     fast_lab, hosts, outcome
 ):
@@ -138,6 +140,7 @@ def test_a_repair_waits_for_a_new_jump_host_to_find_the_running_images(
     assert _observe(team) == before
 
 
+@pytest.mark.long
 def test_a_swarm_setting_succeeds_once_the_new_jump_host_has_booted(fast_lab, hosts):
     team = one_source.Team(fast_lab)
     before = _leave_unrecorded_update(team, "killed")
@@ -154,6 +157,7 @@ def test_a_swarm_setting_succeeds_once_the_new_jump_host_has_booted(fast_lab, ho
     assert _observe(team) == before
 
 
+@pytest.mark.long
 def test_a_repair_waits_for_a_new_jump_host_to_read_the_routes(fast_lab, hosts):
     ada = test_routes.start(fast_lab)
     failures = hosts()
@@ -183,6 +187,7 @@ def test_a_repair_stops_if_it_cannot_find_the_running_images(fast_lab, hosts):
     assert _observe(team) == before
 
 
+@pytest.mark.long
 def test_a_repair_reports_a_lock_that_a_booting_jump_host_has_hidden(fast_lab, hosts):
     team = one_source.Team(fast_lab)
     team.ada.set("dev", autolock="true")
@@ -210,6 +215,7 @@ def test_a_new_swarm_gets_the_proxies_again(fast_lab, hosts):
     assert fast_lab.tasks("sites_proxy")
 
 
+@pytest.mark.long
 def test_a_new_swarm_does_not_return_to_a_volume_that_a_failed_update_copied(
     fast_lab, hosts
 ):
@@ -308,6 +314,7 @@ def test_an_old_export_does_not_undo_a_promotion(fast_lab):
     assert team.ada.must("status -s prod").stdout.startswith("Healthy.")
 
 
+@pytest.mark.long
 def test_a_new_swarm_keeps_the_database_image_of_an_unrecorded_update(fast_lab, hosts):
     story = Story(fast_lab, db=service("data:/data", image="mysql:8.0"), web=service())
     story.edit(
@@ -321,6 +328,7 @@ def test_a_new_swarm_keeps_the_database_image_of_an_unrecorded_update(fast_lab, 
     assert fast_lab.running() == {"db": "mysql:8.4=first", "web": "box:1=first"}
 
 
+@pytest.mark.long
 def test_a_new_swarm_does_not_get_the_command_that_made_a_service_fail(fast_lab, hosts):
     team = one_source.Team(fast_lab)
     team.release("v1")
