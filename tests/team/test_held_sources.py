@@ -216,7 +216,6 @@ def test_a_variable_that_cannot_return_does_not_block_a_promotion(fast_lab, prot
     assert "MODE=typo" not in Service(fast_lab.specs("prod")["notes_web"]).environment
 
 
-@pytest.mark.long
 def test_a_new_worker_that_cannot_run_the_restored_code_gets_advice(fast_lab):
     team = roll_back(fast_lab)
     team.edit("mailer", build=".", command=["mail"], deploy=FAST)
@@ -225,7 +224,7 @@ def test_a_new_worker_that_cannot_run_the_restored_code_gets_advice(fast_lab):
     assert "set its replicas to 0" in team.ada.run("up --yes").text
 
     team.edit("mailer", deploy={"replicas": 0})
-    team.ada.must("up --yes")
+    assert "keeps restarting" not in team.ada.must("up --yes").text
 
 
 @pytest.mark.long

@@ -216,8 +216,9 @@ class Swarm:
         """Map each replica slot that is in a restart loop to its ended tasks, newest first."""
         loops = {}
         for name, spec in self.specs.items():
+            is_stopped = one_off_jobs.has_no_replicas(Service(spec))
             # A scheduled job's tasks are separate runs, not restarts.
-            if automation.find_schedule(spec) or one_off_jobs.is_idle(Service(spec)):
+            if is_stopped or automation.find_schedule(spec):
                 continue
             slots: dict[str, list[Plain]] = collections.defaultdict(list)
             for task in self.list_tasks(name):
