@@ -241,10 +241,12 @@ def test_the_jump_host_tells_whether_its_installation_failed(
     assert [finding.why.partition(". ")[0] for finding in findings] == failures
 
 
-def test_only_the_logs_of_restart_loops_are_read(machines):
+def test_only_the_logs_of_restart_loops_are_read(machines, monkeypatch):
+    # Swarm must not replace the failed tasks.
+    monkeypatch.setattr(machines, "step", lambda: None)
     objects = machines.swarm.objects
     objects.stored["services"]["id-shop_web"] = samples.make_service(
-        samples.make_spec(0)
+        samples.make_spec(1)
     )
     objects.tasks = {
         str(number): samples.make_task("failed", number) for number in range(4)
