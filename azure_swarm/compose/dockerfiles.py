@@ -14,6 +14,7 @@ from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from azure_swarm.compose import conversion, errors, local_folders, model, scalars
+from azure_swarm.engine_api import Service
 
 _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?-([^}$]*))?\})")
 _FLAGS = re.compile(r"^(--\S+\s+)+")
@@ -117,6 +118,12 @@ def read_stage(build: conversion.Build) -> Stage:
     except (ValueError, IndexError):
         # The builder reports an invalid Dockerfile.
         return Stage(is_complete=False)
+
+
+def read_service_stage(stack: conversion.StackSpec, key: str) -> Stage:
+    """Return the stage that builds a service's image, or an empty stage on its pulled image."""
+    build = stack.builds.get(stack.built_by.get(key, key))
+    return read_stage(build) if build else Stage(Service(stack.services[key]).image)
 
 
 def find_health_timings(

@@ -39,11 +39,7 @@ class Access:
 
 def read(model: compose.StackSpec, access: Access) -> None:
     """Find the `VOLUME` paths of each service's image, and store them in `model.image_volumes`."""
-    stages = {}
-    for key, spec in model.services.items():
-        build = model.builds.get(model.built_by.get(key, key))
-        pulled = dockerfiles.Stage(Service(spec).image)
-        stages[key] = dockerfiles.read_stage(build) if build else pulled
+    stages = {key: dockerfiles.read_service_stage(model, key) for key in model.services}
 
     result = model.image_volumes
     images = {stage.base for stage in stages.values() if stage.base}

@@ -131,8 +131,7 @@ def _find_timings(model: compose.StackSpec, key: str) -> dict[str, Any]:
     The engine takes each timing that the compose file omits from the image.
     """
     service = Service(model.services[key])
-    build = model.builds.get(model.built_by.get(key, key))
-    stage = dockerfiles.read_stage(build) if build else dockerfiles.Stage(service.image)
+    stage = dockerfiles.read_service_stage(model, key)
     own = {field: value for field, value in service.health_check.items() if value}
     of_image = dockerfiles.find_health_timings(stage, model.image_volumes.health_checks)
     if of_image is None:

@@ -79,8 +79,7 @@ def has_health_check(model: compose.StackSpec, key: str) -> bool:
     spec = model.services[key]
     if Service(spec).health_check.get("Test"):
         return rollout_status.has_health_check(spec)
-    build = model.builds.get(model.built_by.get(key, key))
-    return build is not None and bool(dockerfiles.read_stage(build).health_check)
+    return bool(dockerfiles.read_service_stage(model, key).health_check)
 
 
 def starts_first(spec: ApiObject) -> bool:
