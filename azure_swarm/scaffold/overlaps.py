@@ -13,13 +13,13 @@ def adapt(
 ) -> None:
     """Add the answer for each such service, or else a suggestion."""
     for key in update_order.list_web_services(model):
-        spec = copy.deepcopy(model.services[key])
-        if homes.can_follow_disk(spec):
-            disk.follow(spec)
-        has_downtime = Service(spec).is_single
-        if not has_downtime or not overlap.needs_answer(spec):
+        service = Service(model.services[key])
+        if not service.is_single or service.update.get("Order") == "stop-first":
             continue
-        if Service(spec).update.get("Order") == "stop-first":
+        # A deployment puts the volumes of a single task on the data disk.
+        spec = copy.deepcopy(model.services[key])
+        disk.follow(spec)
+        if not overlap.needs_answer(spec):
             continue
 
         paths = ", ".join(home.target for home in homes.list_written_homes(spec))

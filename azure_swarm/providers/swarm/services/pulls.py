@@ -157,8 +157,8 @@ class Pulls:
     def __init__(self, source: SwarmClientSource) -> None:
         self._source = source
         self._attempts: dict[tuple[str, ...], _Attempt] = {}
-        self._responding: set[str] = set()
-        self._unreachable: set[str] = set()
+        # Whether each host that this run has asked has responded.
+        self._responds: dict[str, bool] = {}
 
     def start(self, plan: Plan) -> dict[str, _Attempt]:
         """Start the pulls of a plan in the background, and return them by host.
@@ -168,7 +168,7 @@ class Pulls:
         return {
             host: self._share(plan, host)
             for host in plan.hosts
-            if host in plan.required or host not in self._unreachable
+            if host in plan.required or self._responds.get(host, True)
         }
 
     async def finish(
@@ -228,9 +228,9 @@ class Pulls:
     async def _wait_for_response(self, host: str, attempt: _Attempt) -> bool:
         """Return whether a host responds promptly. Otherwise, its attempt continues unawaited."""
         await asyncio.wait([attempt], timeout=_ANSWER_SECONDS)
-        if attempt.done() or host in self._responding:
+        if attempt.done() or self._responds.get(host):
             return True
-        self._unreachable.add(host)
+        self._responds[host] = False
         return False
 
     def _share(self, plan: Plan, host: str) -> _Attempt:
@@ -245,14 +245,12 @@ class Pulls:
         client = self._source.get()
         try:
             has_image = await _has_image(client, host, plan.image)
-            self._responding.add(host)
-            self._unreachable.discard(host)
+            self._responds[host] = True
             if not has_image:
                 await pull(client, host, plan.image, plan.login, math.inf)
         except kit.ResourceError as error:
             if isinstance(error, HostUnreachable):
-                self._responding.discard(host)
-                self._unreachable.add(host)
+                self._responds[host] = False
             return error
         return None
 
