@@ -27,7 +27,8 @@ def stop_registry(lab, monkeypatch):
         raise EngineError(500, "dial tcp: connect: connection refused")
 
     monkeypatch.setattr(memory_services.Objects, "_find_digest", refuse)
-    lab.machines["dev"].swarm.objects.faults[get_host(lab).node_id] = "offline"
+    swarm = lab.machines["dev"].swarm
+    swarm.objects.faults.update(dict.fromkeys(swarm.nodes, "offline"))
 
 
 @pytest.mark.parametrize(
@@ -86,6 +87,20 @@ def test_a_rollback_needs_no_registry_if_the_host_has_the_image(fast_lab, monkey
 
     assert fast_lab.running() == {"web": "v1"}
     assert list_pulled(fast_lab) == ["v2"]
+
+
+def test_a_start_first_task_that_has_moved_is_rolled_back_in_an_outage(
+    fast_lab, monkeypatch
+):
+    check = {"test": "curl -f localhost:3000/up"}
+    ada = fast_lab.start({"web": WEB | {"ports": ["80:3000"], "healthcheck": check}})
+    ada.set("dev", managers="3")
+    notes.release(ada, "v1", "v2")
+    with monkeypatch.context() as patch:
+        stop_registry(fast_lab, patch)
+        ada.must("rollback --yes")
+
+    assert fast_lab.running() == {"web": "v1"}
 
 
 def test_services_without_tasks_block_no_rollback_in_an_outage(fast_lab, monkeypatch):
