@@ -118,7 +118,7 @@ def _decide_group(
     for member in group:
         others = [*shared, *_list_matching(stored, member, declared)]
         is_due = others and member.name not in held
-        if is_due and (hold := _extend(stored, others, member)):
+        if is_due and (hold := _extend(stored, others, member, declared)):
             held[member.name] = hold
     return held
 
@@ -152,7 +152,10 @@ def _list_matching(
 
 
 def _extend(
-    stored: record.Record, others: Sequence[record.Hold], member: Candidate
+    stored: record.Record,
+    others: Sequence[record.Hold],
+    member: Candidate,
+    declared: Collection[str],
 ) -> record.Hold | None:
     """Return a hold for a service whose source is held elsewhere; None if it is unaffected.
 
@@ -168,6 +171,7 @@ def _extend(
         parts = model.list_parts(wanted)
         if not parts and not model.replaces_image:
             return None
+        parts = {**_find_former_port(stored, model, member, declared), **parts}
         target = wanted.roll_back(model.target, parts)
     elif target.has_source(wanted.source) and not model.target.has_source(
         wanted.source
@@ -189,6 +193,23 @@ def _extend(
     return record.Hold(
         model.release, target, rejected, _is_job(stored, model, member, target)
     )
+
+
+def _find_former_port(
+    stored: record.Record,
+    model: record.Hold,
+    member: Candidate,
+    declared: Collection[str],
+) -> versions.Parts:
+    """Return the backend port that the restored code had under a service's former name."""
+    restored = (stored.find(model.release) or stored).services
+    own = record.select(restored, record.get_application(member.name))
+    for name, former in own.items():
+        is_renamed = name not in declared and former.has_source(model.target.source)
+        is_moved = versions.BACKEND_PORT in former.list_changes(member.version)
+        if is_renamed and is_moved and not member.version.port_parts:
+            return {versions.BACKEND_PORT: former.backend_ports}
+    return {}
 
 
 def _is_job(

@@ -323,6 +323,27 @@ def test_rolled_back_code_keeps_its_port_until_the_fix(fast_lab):
     assert proxy.request(fast_lab, _URL)[0] == "notes_web:81"
 
 
+@pytest.mark.parametrize(("keys", "port"), [({}, 80), ({"command": "serve :81"}, 81)])
+def test_a_renamed_service_gets_the_port_of_its_rolled_back_code(fast_lab, keys, port):
+    ada = start(fast_lab)
+    worker = {"worker": WEB}
+    ada.compose({"web": site("web"), **worker})
+    ada.release("v2")
+    ada.compose({"front": site("web", port=81) | keys, **worker})
+    ada.release("v3")
+    assert ada.run("rollback --yes").code == 1
+
+    ada.must("up --yes")
+
+    assert fast_lab.running()["front"] == "v2"
+    assert proxy.request(fast_lab, _URL)[0] == f"notes_front:{port}"
+    assert "No changes" in ada.must("preview").text
+
+    ada.release("v4")
+
+    assert proxy.request(fast_lab, _URL)[0] == "notes_front:81"
+
+
 def start_prod(fast_lab):
     stacks = ("test", "prod")
     ada = fast_lab.start({"web": site("web")}, stacks=stacks)
