@@ -106,6 +106,13 @@ class Rollback:
     is_certain: bool = True
     """False once a fix may have ended the rollback, for example in a failed update."""
 
+    @property
+    def restores_values(self):
+        """True if it has restored a command, variable, config or backend port."""
+        codes = [self.restored["code"], self.rejected["code"]]
+        ports = {application.get_port(code) for code in codes if "-port" in code}
+        return len(ports) > 1 or self.restored.keys() != {"code"}
+
     def must_hold(self, request):
         """True if a deployment asks for exactly what was rejected."""
         return self.is_certain and self.rejected.items() <= request.items()
@@ -201,8 +208,13 @@ class History:
 
         allowed = {(request | values)[part]}
         rollback = self.rollbacks.get(source)
-        if rollback and part in rollback.restored and rollback.may_hold(request):
-            allowed.add(rollback.restored[part])
+        if rollback and part in rollback.restored:
+            # An update that keeps the images deploys no fix, whatever code a failed one had.
+            is_kept = self.keeps_images(command) and any(
+                earlier[part] == request[part] for earlier in rollback.requests
+            )
+            if is_kept or rollback.may_hold(request):
+                allowed.add(rollback.restored[part])
         if (role, part) == ("db", "code") and self.find_promotion(command):
             allowed |= command.before.list_codes("db") - self._list_older_databases(
                 self.find_promotion(command)

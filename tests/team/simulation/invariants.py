@@ -2,6 +2,9 @@
 
 Each function receives a command and the stack's history before it. Its docstring states an
 invariant, and it yields evidence against it. `team.py` checks that advice works.
+
+Each exception cites the page and the heading of the manual that allow it. If the manual does
+not allow a violation, fix the product, or add the limit to the manual.
 """
 
 import re
@@ -33,7 +36,7 @@ def _one_version(command, history):
     """After a success, the services of one source run one version."""
     codes = command.after.list_codes("notes")
     if command.rolls_back:
-        # A service that the release did not have follows with the next update.
+        # releases.md, "Limits": a rollback names a newer service, and does not change it.
         commits = [target.commit for target in history.list_targets(command)]
         codes = set()
         for task in command.after.tasks:
@@ -43,6 +46,7 @@ def _one_version(command, history):
             is_named = f"{task.service} was added later" in command.text
             if task.source == "notes" and not (is_new and is_named):
                 codes.add(task.version.code)
+    # releases.md, "Change hosts or people without releasing code": a mixture stays.
     is_exempt = command.deploys and history.keeps_images(command)
     if command.code == 0 and len(codes) > 1 and not is_exempt:
         yield f"notes runs {sorted(codes)}"
@@ -64,7 +68,7 @@ def _rejected_stays_away(command, history):
         running = command.before.running.get(task.service)
         is_left = running and _is_rejected(history, task.source, running.code)
         if is_left and history.keeps_images(command):
-            # The rollback has left this new service alone, so it never stopped running.
+            # releases.md, "Limits": the rollback has not changed this newer service.
             continue
         rollback = history.rollbacks.get(task.source)
         if rollback and rollback.must_hold(history.get_request(command, task.source)):
@@ -114,7 +118,7 @@ def _new_code_is_migrated(command, history):
     """The web server starts new code only after that code's migration has succeeded."""
     good = {history.good.get_version("notes").code} if history.good else set()
     if rollback := history.rollbacks.get("notes"):
-        # A renamed server gets the restored code only with the next update.
+        # releases.md, "Limits": a renamed server gets the restored code in the next update.
         good.add(rollback.restored["code"])
     for task, moment in command.recording.starts if command.commit["migrate"] else ():
         job = _find_run(command, moment)
@@ -152,10 +156,6 @@ def _route_follows_code(command, history):
         if history.keeps_images(command):
             codes |= command.before.list_codes(site)
         fits = set(map(application.get_port, codes)) == {command.commit[f"{site} port"]}
-        is_restarted = any(task.service == route.service for task in command.started)
-        if not fits and (is_restarted or command.promoted):
-            # The checkout contradicts the image that it keeps or promotes.
-            continue
         is_released = (
             fits and not command.code and code in command.after.list_codes(site)
         )
@@ -192,6 +192,8 @@ def _request_runs(command, history):
 
 def _migration_has_run(command, history):
     """After a successful release, the migration of its code has succeeded."""
+    # releases.md, "Roll back" and "Change hosts or people without releasing code": the job
+    # may get zero replicas.
     is_exempt = "notes" in history.rollbacks or history.keeps_images(command)
     if command.commit["migrate"] and not is_exempt:
         job = _find_run(command, command.after)
@@ -208,7 +210,7 @@ def _access_is_declared(command, history):
         allowed = declared
         is_older = history.keeps_images(command) or history.find_promotion(command)
         if site in command.before.routes and (is_older or site in history.rollbacks):
-            # Older code than the checkout's may still need its protection.
+            # sites.md, "Routes and releases": older code keeps its protection.
             allowed |= command.before.routes[site].access
         if not route or not declared <= route.access <= allowed:
             yield f"{site} has {route}"
@@ -229,6 +231,7 @@ def _unchanged_keeps_running(command, history):
         old = command.before.specs.get(task.service)
         if task.role == "migrate":
             is_done = job and job.state == "complete" and job.service == task.service
+            # releases.md, "Roll back": a held job has no replicas, and runs when it is released.
             is_settled = is_done and job.version == old and not history.was_job_held
         else:
             is_settled = command.before.is_settled(task.service)
@@ -301,7 +304,8 @@ def _rollback_reports_truly(command, history):
         if application.get_role(service) != "migrate"
         and not command.before.is_settled(service)
     }
-    # A rollback neither recreates a service, nor removes a new service that has failed.
+    # releases.md, "Roll back": a working release needs its services under their old names,
+    # and no failing service.
     is_possible = all(
         services >= set(application.list_services(target.commit)) >= broken
         for target in history.list_targets(command)
@@ -324,6 +328,7 @@ def _useless_rollback_fails(command, history):
     is_reached = any(target.running == command.after.running for target in targets)
     job = command.before.migration
     holds_job = job and any(job.version.digest not in one.digests for one in targets)
+    # releases.md, "Roll back": holding a job, or repeating a rollback, changes no service.
     if is_idle and not (is_reached or holds_job or history.was_job_held):
         yield "the exit code is 0"
 
@@ -388,27 +393,34 @@ def _has_new_build(command, history, task, old):
     """True if a task has a reason to run another image of the same code."""
     if task.version.digest == old.digest:
         return False
-    if command.rolls_back or history.find_promotion(command):
-        return True
+    # releases.md, "Limits": a rollback and a promotion deploy the digests of their release.
+    if command.rolls_back:
+        targets = history.list_targets(command)
+        return any(task.version.digest in target.digests for target in targets)
     if history.was_job_held and task.version.digest in command.before.digests:
-        # A new service follows a rollback to the image that the others have already.
+        # releases.md, "Roll back": a new service gets the image of the restored services.
         return True
-    context = history.contexts.get(old.digest)
-    if context is None:
+    if promotion := history.find_promotion(command):
+        return task.version.digest in promotion.digests
+    # releases.md, "Limits": `up --build` ends a promotion, or the image has a compose file.
+    if history.promotion:
         return True
     has_compose = task.source == "notes" and not history.app.ignores_compose
+    context = history.contexts.get(old.digest)
     return has_compose and context != history.app.make_compose(command.commit)
 
 
 def _may_refuse(command, history):
     """True if the manual names a reason to refuse a deployment."""
     app = history.app
+    # secrets.md, "When an env file is missing".
     if any(f"{history.stack} {name}" not in command.commit for name in app.env_files):
         return True
     if "promote" in command.words and _may_refuse_promotion(command, history):
         return True
 
-    # A new service needs a build.
+    # releases.md, "Change hosts or people without releasing code" and "Bring a change to
+    # production": a new service needs a build.
     services = set(application.list_services(command.commit))
     if history.keeps_images(command):
         return bool(services - command.before.specs.keys())
@@ -417,6 +429,8 @@ def _may_refuse(command, history):
 
 
 def _may_refuse_promotion(command, history):
+    # releases.md, "Bring a change to production": `promote` needs a running release, its
+    # commit or compose files, and images that are not rolled back.
     release = command.promoted
     if release is None:
         return True
@@ -425,12 +439,11 @@ def _may_refuse_promotion(command, history):
         undone = {one["code"] for one in (rollback.rejected, *rollback.requests)}
         if code in undone - {rollback.restored["code"]}:
             return True
-        # Values and services come from the checkout, which may have the rejected ones.
-        services = set(application.list_services(command.commit))
-        restored = map(application.list_services, rollback.commits)
-        if rollback.restored.keys() - {"code"} or any(
-            map(services.difference, restored)
-        ):
+        # releases.md, "Limits": another checkout may have the rejected values or job.
+        is_other = any(command.commit != commit for commit in rollback.commits)
+        job = command.commit["migrate"] if source == "notes" else ""
+        has_new_job = job and any(job != one["migrate"] for one in rollback.commits)
+        if is_other and (rollback.restores_values or has_new_job):
             return True
     return command.is_behind and any(
         make(release.commit) != make(command.commit)
@@ -442,8 +455,9 @@ def _list_unrestored(command, release, name):
     """List how the services of one application differ from a release after a rollback."""
     differences = []
     for service, wanted in release.running.items():
+        # releases.md, "Roll back": a database is rolled back only if it is named.
         is_exempt = service == "notes_db" and not command.names("db")
-        # An earlier rollback may have left a newer service beside the release.
+        # releases.md, "Limits": an earlier rollback may have left a newer service.
         is_exempt |= service not in application.list_services(release.commit)
         if (
             service.startswith(name)

@@ -198,7 +198,9 @@ class Team:
             if is_partial and command.code and (rest := _list_advice(command.text)):
                 # An invariant checks that this rollback could not have been complete.
                 lines = rest
-            elif command.code or len(codes) > 1:
+            elif command.code or (
+                len(codes) > 1 and not (command.rolls_back and lines)
+            ):
                 self._report(_ADVICE_WORKS, f"notes runs {sorted(codes)}", command)
         return True
 
