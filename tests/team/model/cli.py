@@ -184,14 +184,12 @@ class Command:
         return self.do_up()
 
     def do_up(self):
-        if self._options.target or self._options.exclude:
-            raise NotImplementedError("The model of Pulumi lacks targeted updates.")
+        if self._options.exclude:
+            raise NotImplementedError("The model of Pulumi lacks `up --exclude`.")
         return self._change("update", self._run_program)
 
     def do_refresh(self):
-        return self._change(
-            "refresh", lambda run: programs.wait_for(run.refresh(self._is_target))
-        )
+        return self._change("refresh", lambda run: programs.wait_for(run.refresh()))
 
     def do_destroy(self):
         return self._change("destroy", lambda run: programs.wait_for(run.delete_rest()))
@@ -274,6 +272,7 @@ class Command:
             self._make_plugin,
             report,
             continues=options.continue_on_error,
+            is_target=self._is_target,
         )
         try:
             operate(run)

@@ -1,9 +1,8 @@
 """A model of Pulumi's engine, after pkg/resource/deploy in its source.
 
 Unlike tests/simulation/model.py, it answers a running program, which can therefore read
-the previous state and react to failures. It does not model Ctrl-C, hooks, imports,
-`replace_on_changes` or targeted updates. tests/team/test_model.py compares it with the
-real engine.
+the previous state and react to failures. It does not model Ctrl-C, hooks, imports or
+`replace_on_changes`. tests/team/test_model.py compares it with the real engine.
 """
 
 import asyncio
@@ -28,7 +27,7 @@ class Killed(KeyboardInterrupt):
 class Run:
     """One preview, update or refresh. It does not modify the state that it is given."""
 
-    def __init__(self, resources, make_plugin, report, *, continues=False):
+    def __init__(self, resources, make_plugin, report, *, continues, is_target):
         self.report = report
         self.is_cancelled = False
         self.on_cancel = lambda: None
@@ -38,6 +37,10 @@ class Run:
         self._pending = []
         self._make_plugin = make_plugin
         self._continues = continues
+        self._is_target = is_target
+        self._kept = []
+        """The declared resources that `--target` leaves as they were."""
+        self._uncreated = set()
         self._old = [dict(entry) for entry in resources]
         self._new = []
         self._declared = set()
@@ -49,7 +52,9 @@ class Run:
     @property
     def resources(self):
         """The state: this run's resources in order of completion, then the older ones."""
-        return self._new + self._old
+        entries = self._new + self._old
+        # A kept resource may depend on resources that the program has not declared.
+        return _sort(entries) if self._kept else entries
 
     def save_checkpoint(self):
         self.checkpoint = copy.deepcopy((self.resources, self._pending))
@@ -62,6 +67,10 @@ class Run:
                 raise kit.ResourceError(f"Duplicate resource URN '{urn}'")
             self._declared.add(urn)
             old = self._find_old(urn, aliases)
+            if not (self._is_target(urn) or goal["type"].startswith((STACK, PROVIDER))):
+                return self._keep(old, goal)
+            if missing := self._uncreated & list_needed(goal):
+                raise kit.ResourceError(f"--target omits {sorted(missing)}")
             new, diff = await self._plan(old, goal)
         except kit.KitError as error:
             # Not even --continue-on-error continues after a failed check or diff.
@@ -82,6 +91,8 @@ class Run:
 
     def register_outputs(self, urn, outputs):
         entry = _find(self._new, urn)
+        if urn in self._uncreated:
+            return
         if entry is None:
             self.report.error(urn, f"cannot complete a resource '{urn}'")
             self._cancel()
@@ -105,12 +116,11 @@ class Run:
 
     async def delete_rest(self):
         """Delete the replaced and the undeclared resources, dependents first."""
-        condemned = [
-            entry
-            for entry in reversed(self._old)
-            if entry.get("delete") or entry["urn"] not in self._declared
-        ]
+        condemned = self._list_condemned()
         for entry in condemned:
+            if not self._is_target(entry["urn"]):
+                self.report.error(entry["urn"], "--target omits a deleted resource")
+                return
             if entry.get("protect") and not entry.get("delete"):
                 self.report.error(
                     entry["urn"], "a protected resource cannot be deleted"
@@ -131,12 +141,12 @@ class Run:
             operation = "delete-replaced" if entry.get("delete") else "delete"
             self.report.add_step(operation, entry, None)
 
-    async def refresh(self, is_target):
+    async def refresh(self):
         entries = [
             entry
             for entry in self._old
             if _is_managed(entry)
-            and is_target(entry["urn"])
+            and self._is_target(entry["urn"])
             and not entry.get("pendingReplacement")
         ]
         await asyncio.gather(*map(self._refresh, entries))
@@ -160,6 +170,32 @@ class Run:
             entry = _find(self.resources, urn)
             await self._start(entry).configure(entry["inputs"])
         return self._instances[urn]
+
+    def _keep(self, old, goal):
+        """Return a resource that is no target, with its previous inputs and dependencies."""
+        if old is None:
+            self._uncreated.add(goal["urn"])
+            return goal | {"id": ""}
+        self._store(old, old)
+        self._kept.append(old)
+        return old
+
+    def _list_condemned(self):
+        """List the obsolete targets and their dependents, unless a kept resource needs them."""
+        needed = set().union(*map(list_needed, self._kept))
+        for entry in reversed(self._old):
+            if entry["urn"] in needed:
+                needed |= list_needed(entry)
+        affected = set()
+        for entry in self.resources:
+            if self._is_target(entry["urn"]) or affected & list_needed(entry):
+                affected.add(entry["urn"])
+        obsolete = affected - needed - self._declared
+        return [
+            entry
+            for entry in reversed(self._old)
+            if entry["urn"] in (affected if entry.get("delete") else obsolete)
+        ]
 
     def _start(self, entry):
         plugin = self._make_plugin(entry["type"].removeprefix(PROVIDER))
@@ -345,6 +381,21 @@ def get_outputs(resources):
 
 def format_time():
     return f"{datetime.datetime.now(datetime.UTC):%Y-%m-%dT%H:%M:%S}.000Z"
+
+
+def _sort(entries):
+    """Return the entries in their order, but each after the entries that it needs."""
+    ordered = {}
+
+    def add(entry):
+        if entry and id(entry) not in ordered:
+            for urn in sorted(list_needed(entry)):
+                add(_find(entries, urn))
+            ordered[id(entry)] = entry
+
+    for entry in entries:
+        add(entry)
+    return list(ordered.values())
 
 
 def _find(entries, urn):
