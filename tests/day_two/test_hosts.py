@@ -18,10 +18,10 @@ NOTICED_SECONDS = 20
 @pytest.mark.every_engine
 def test_workers_scale_from_two_to_four_and_back(scenarios):
     def change():
-        scenarios.configure(workers=4)
-        scenarios.env.up()
-        scenarios.configure(workers=2)
-        scenarios.env.up()
+        for workers in (4, 2):
+            scenarios.configure(workers=workers)
+            scenarios.env.up()
+            assert _count_nodes(scenarios, "worker") == workers
 
     scenarios.settle()
 
@@ -33,6 +33,7 @@ def test_all_workers_go_and_the_data_stays(scenarios):
         for workers in (0, 1, 0):
             scenarios.configure(workers=workers)
             scenarios.env.up()
+            assert _count_nodes(scenarios, "worker") == workers
 
     scenarios.settle(storage_host="manager-0")
     store = _list_ids(scenarios.env.tasks("shop_store"))
@@ -48,6 +49,10 @@ def test_all_workers_go_and_the_data_stays(scenarios):
         scenarios.configure(workers=WORKERS)
 
 
+def _count_nodes(scenarios, role):
+    return sum(name.startswith(role) for name, _ in scenarios.list_nodes())
+
+
 def _list_ids(tasks):
     return [task["ID"] for task in tasks]
 
@@ -55,6 +60,7 @@ def _list_ids(tasks):
 def test_every_host_is_replaced_including_the_only_manager(scenarios, version):
     scenarios.settle()
     before = scenarios.env.swarm_id()
+    old_nodes = set(scenarios.list_nodes())
     scenarios.env.configure(hostImage=version)
 
     with scenarios.under_load(
@@ -64,6 +70,7 @@ def test_every_host_is_replaced_including_the_only_manager(scenarios, version):
 
     assert tally.list_lost_beside_store() == []
     assert scenarios.env.swarm_id() == before
+    assert old_nodes.isdisjoint(scenarios.list_nodes())
 
 
 @pytest.mark.parametrize(("old", "new"), [(1, 3), (3, 5), (5, 3)])
@@ -74,6 +81,7 @@ def test_managers_scale_up_and_down(scenarios, old, new):
     with Quorum(scenarios.env) as quorum:
         scenarios.lossless(f"managers {old} to {new}", scenarios.env.up)
 
+    assert _count_nodes(scenarios, "manager") == new
     assert quorum.polls > 0
     assert quorum.lost == []
 
@@ -108,6 +116,7 @@ def test_a_new_manager_dies_while_it_joins(scenarios):
 def test_all_three_managers_are_replaced_in_one_up(scenarios, version):
     scenarios.settle(managers=3)
     before = scenarios.env.swarm_id()
+    old_nodes = set(scenarios.list_nodes())
     scenarios.env.configure(hostImage=version)
 
     with (
@@ -122,6 +131,7 @@ def test_all_three_managers_are_replaced_in_one_up(scenarios, version):
     assert quorum.polls > 0
     assert quorum.lost == []
     assert scenarios.env.swarm_id() == before
+    assert old_nodes.isdisjoint(scenarios.list_nodes())
 
 
 @pytest.mark.every_engine

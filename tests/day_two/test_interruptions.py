@@ -154,9 +154,12 @@ def test_the_network_to_the_hosts_fails_during_an_up(scenarios):
     env = scenarios.env
     env.edit(PAGE, lambda text: text + f"\n<!-- {secrets.token_hex(4)} -->\n")
 
-    with scenarios.under_load(
-        "network between operator and hosts cut in mid-up, then up"
-    ) as tally:
+    with (
+        env.releasing("shop_web"),
+        scenarios.under_load(
+            "network between operator and hosts cut in mid-up, then up"
+        ) as tally,
+    ):
         with env.running_up() as run:
             run.wait_for_output("tasks are up to date")
             with mishaps.cut_network(env):
@@ -241,6 +244,7 @@ def test_sshd_restarts_during_an_up(scenarios):
     env.edit(PAGE, lambda text: text + f"\n<!-- {secrets.token_hex(4)} -->\n")
 
     with (
+        env.releasing("shop_web"),
         scenarios.under_load("sshd restarted on every host in mid-up") as tally,
         env.running_up() as run,
     ):
@@ -263,7 +267,10 @@ def test_the_disk_of_a_node_is_full(scenarios):
     busy = {task["Node"] for task in env.tasks("shop_api")}
     idle = next(name for name, _ in scenarios.list_hosts() if name not in busy)
 
-    with scenarios.under_load("disk of a node full, up fails, then up") as tally:
+    with (
+        env.releasing("shop_api"),
+        scenarios.under_load("disk of a node full, up fails, then up") as tally,
+    ):
         with mishaps.fill_disk(env, idle):
             output = env.up(check=False)
         env.up()

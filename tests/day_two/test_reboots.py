@@ -6,11 +6,11 @@ from tests.e2e import environment
 STORE_TIMEOUT = 20
 
 
-def list_boots(scenarios):
+def list_boots(env):
     """Return when each host's container was started."""
     return {
         name: environment.docker("inspect", "--format", "{{.State.StartedAt}}", name)
-        for name in scenarios.env.list_node_containers()
+        for name in env.list_node_containers()
     }
 
 
@@ -23,7 +23,7 @@ def list_nodes(scenarios):
 
 def test_every_host_that_needs_a_restart_is_restarted(scenarios):
     scenarios.settle()
-    before = list_boots(scenarios)
+    before = list_boots(scenarios.env)
     for name in before:
         environment.docker("exec", name, "touch", "/var/run/reboot-required")
 
@@ -33,16 +33,16 @@ def test_every_host_that_needs_a_restart_is_restarted(scenarios):
     assert tally.list_lost_beside_store() == []
     # The store is down only during the boot, so no client reaches the timeout twice.
     assert tally.outage_seconds < STORE_TIMEOUT
-    after = list_boots(scenarios)
+    after = list_boots(scenarios.env)
     assert [name for name in before if after[name] == before[name]] == []
     assert list_nodes(scenarios) == {("Ready", "Active")}
 
 
 def test_no_other_host_is_restarted(scenarios):
     scenarios.settle()
-    before = list_boots(scenarios)
+    before = list_boots(scenarios.env)
 
     output = scenarios.env.make("reboot")
 
     assert "No host needs a restart." in output
-    assert list_boots(scenarios) == before
+    assert list_boots(scenarios.env) == before

@@ -205,7 +205,10 @@ def test_a_generated_secret_is_replaced(scenarios):
     env = scenarios.env
     orders = env.count_orders("PUT", "orders/customer/first-order")
 
-    with scenarios.under_load("runbook: a generated secret replaced") as tally:
+    with (
+        env.replacing("shop_api", "shop_store"),
+        scenarios.under_load("runbook: a generated secret replaced") as tally,
+    ):
         runbooks.run(env, command, notes_db_password="shop_store_password")
 
     assert list_others(tally) == []
@@ -240,6 +243,7 @@ def test_ci_finds_no_difference_after_a_killed_up(scenarios):
     scenarios.lossless("runbook: what CI runs, after a killed up", run_workflow)
 
     assert "the stack is currently locked" in locked
+    assert "third release" in waiting.read_page(f"http://{env.address}/")
 
 
 def test_scripts_get_the_findings(scenarios):

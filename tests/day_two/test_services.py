@@ -46,7 +46,8 @@ def test_a_new_image_rolls_out_start_first(scenarios):
         lambda text: text + "\n<!-- another version -->\n",
     )
 
-    scenarios.lossless("new image digest, start-first", scenarios.env.up)
+    with scenarios.env.releasing("shop_web"):
+        scenarios.lossless("new image digest, start-first", scenarios.env.up)
 
 
 def test_a_configuration_file_changes(scenarios):
@@ -55,7 +56,8 @@ def test_a_configuration_file_changes(scenarios):
         "examples/shop/catalog.json", lambda text: text.replace("{", "{ ", 1)
     )
 
-    scenarios.lossless("configuration file of a service changes", scenarios.env.up)
+    with scenarios.env.replacing("shop_api"):
+        scenarios.lossless("configuration file of a service changes", scenarios.env.up)
 
 
 @pytest.mark.every_engine
@@ -129,9 +131,15 @@ def test_a_service_gains_limits_ulimits_and_a_network(scenarios):
         ),
     )
 
-    scenarios.lossless(
-        "a service gains a network, limits and ulimits", scenarios.env.up
-    )
+    with scenarios.env.replacing("shop_web"):
+        scenarios.lossless(
+            "a service gains a network, limits and ulimits", scenarios.env.up
+        )
+
+    template = scenarios.env.read_template("shop_web")
+    assert template["Resources"]["Limits"]["MemoryBytes"] == 48 * 2**20
+    assert [one["Soft"] for one in template["ContainerSpec"]["Ulimits"]] == [4096]
+    assert len(template["Networks"]) == 2
 
 
 def test_placement_constraints_change(scenarios):
@@ -147,6 +155,11 @@ def test_placement_constraints_change(scenarios):
     )
 
     scenarios.lossless("a service's placement constraints change", scenarios.env.up)
+
+    constraints = scenarios.env.read_template("shop_web")["Placement"]["Constraints"]
+    assert "node.role==worker" in [one.replace(" ", "") for one in constraints]
+    hosts = {task["Node"].partition("-")[0] for task in scenarios.env.tasks("shop_web")}
+    assert hosts == {"worker"}
 
 
 def test_the_edge_changes_while_the_networks_of_its_nodes_do(scenarios):
@@ -169,10 +182,11 @@ def test_the_edge_changes_while_the_networks_of_its_nodes_do(scenarios):
         ),
     )
 
-    scenarios.lossless(
-        "the edge's configuration changes, and two other services gain a network",
-        env.up,
-    )
+    with env.releasing("shop_edge"), env.replacing("shop_web", "shop_api"):
+        scenarios.lossless(
+            "the edge's configuration changes, and two other services gain a network",
+            env.up,
+        )
 
 
 def test_the_subnet_of_a_network_changes(scenarios):
@@ -184,6 +198,10 @@ def test_the_subnet_of_a_network_changes(scenarios):
         "the subnet of the application's network changes", scenarios.env.up
     )
 
+    (attached,) = scenarios.env.read_template("shop_store")["Networks"]
+    (network,) = scenarios.env.swarm("network", "inspect", attached["Target"])
+    assert [one["Subnet"] for one in network["IPAM"]["Config"]] == ["10.77.0.0/24"]
+
 
 def test_the_edge_is_renamed(scenarios):
     scenarios.settle()
@@ -194,6 +212,8 @@ def test_the_edge_is_renamed(scenarios):
             COMPOSE, lambda text: text.replace(f"\n  {old}:\n", f"\n  {new}:\n", 1)
         )
         env.up()
+        names = {service["Name"] for service in env.swarm("service", "ls")}
+        assert names & {f"shop_{old}", f"shop_{new}"} == {f"shop_{new}"}
 
     with scenarios.under_load(
         "the edge is renamed, and gets its old name back"
@@ -210,7 +230,10 @@ def test_the_edge_proxy_gets_a_new_image(scenarios):
         "examples/shop/edge/haproxy.cfg", lambda text: text + "\n# another version\n"
     )
 
-    with Absences(scenarios.env, "shop_edge") as absences:
+    with (
+        scenarios.env.releasing("shop_edge"),
+        Absences(scenarios.env, "shop_edge") as absences,
+    ):
         scenarios.lossless(
             "the edge proxy itself gets a new image (global, stop-first), one node at a time",
             scenarios.env.up,

@@ -13,6 +13,7 @@ import pytest
 from tests import load, waiting
 from tests.day_two import table
 from tests.day_two.test_hosts import NOTICED_SECONDS
+from tests.day_two.test_reboots import list_boots
 from tests.e2e import environment, mishaps, with_sites
 from tests.e2e.with_sites import CHAT, CHAT_FILE, SHOP
 
@@ -115,7 +116,10 @@ def test_a_site_is_added_while_a_websocket_is_open(env):
 
 
 def test_a_service_gets_a_new_image(env):
-    with lossless(env, "new images for both sites, start-first"):
+    with (
+        env.releasing("chat_web", "shop_web"),
+        lossless(env, "new images for both sites, start-first"),
+    ):
         env.edit("examples/chat/Dockerfile", lambda text: f"{text}ENV NEW=1\n")
         env.edit("examples/shop/web/site/style.css", lambda text: f"{text}\n")
         env.up()
@@ -170,11 +174,15 @@ def test_the_volume_is_lost_while_the_authority_is_away(env):
 
 
 def test_every_host_is_restarted(env):
-    for name in env.list_node_containers():
+    before = list_boots(env)
+    for name in before:
         environment.docker("exec", name, "touch", "/var/run/reboot-required")
 
     with lossless(env, "every host restarted, also that of the certificates"):
         env.make("reboot")
+
+    after = list_boots(env)
+    assert [name for name in before if after[name] == before[name]] == []
 
 
 def test_the_host_of_the_certificates_is_lost(env):

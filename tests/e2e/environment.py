@@ -252,6 +252,31 @@ class Environment:
             "service", "ps", service, "--no-trunc", "--filter", "desired-state=running"
         )
 
+    def read_template(self, service: str) -> dict[str, Any]:
+        """Return the TaskTemplate of a service's live spec."""
+        (found,) = self.swarm("service", "inspect", service)
+        return found["Spec"]["TaskTemplate"]
+
+    @contextlib.contextmanager
+    def replacing(self, *services: str) -> Iterator[None]:
+        """Check that the enclosed commands replace every task of these services."""
+        before = {task["ID"] for service in services for task in self.tasks(service)}
+        yield
+        for service in services:
+            after = {task["ID"] for task in self.tasks(service)}
+            assert after, f"{service} has no task"
+            assert after.isdisjoint(before), f"{service} still has an old task"
+
+    @contextlib.contextmanager
+    def releasing(self, *services: str) -> Iterator[None]:
+        """Check that the enclosed commands give every task of these services a new image."""
+        before = {task["Image"] for service in services for task in self.tasks(service)}
+        yield
+        for service in services:
+            after = {task["Image"] for task in self.tasks(service)}
+            assert len(after) == 1, f"{service} runs {sorted(after)}"
+            assert after.isdisjoint(before), f"{service} still has its old image"
+
     def list_task_ids(self) -> list[str]:
         """List the IDs of the running tasks of all services."""
         return sorted(

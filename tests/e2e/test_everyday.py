@@ -286,7 +286,7 @@ def test_an_edit_is_previewed_and_a_restart_of_sshd_during_its_up_does_no_harm(d
         }
     }
 
-    with dev.load() as tally, dev.running_up() as run:
+    with dev.replacing("shop_web"), dev.load() as tally, dev.running_up() as run:
         run.wait_for_output("tasks are up to date")
         mishaps.restart_sshd(dev)
         code, output = run.finish()
