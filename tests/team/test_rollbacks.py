@@ -496,6 +496,20 @@ def test_applications_roll_back_separately(ada):
     assert ada.lab.running() == {"web": "v1", "wiki_web": "nginx:1=first"}
 
 
+def test_an_application_can_return_to_a_release_that_it_was_rolled_back_from(ada):
+    ada.set("dev", applications=["notes=../compose.yaml", "wiki=../wiki.yaml"])
+    for tag in ("nginx:1", "nginx:2"):
+        ada.write("wiki.yaml", json.dumps({"services": {"web": {"image": tag}}}))
+        ada.release("v2")
+    ada.must("rollback --yes")
+    ada.release("v3")
+
+    ada.must("rollback 4 --yes")
+
+    assert ada.lab.running() == {"web": "v2", "wiki_web": "nginx:2=first"}
+    assert notes.list_numbers(ada) == [5, "4 runs", 3, 2, 1]
+
+
 def test_an_image_that_is_gone_is_refused_before_anything_changes(ada):
     ada.lab.registries.delete(
         ada.must("releases --json").json[1]["images"]["notes_web"]

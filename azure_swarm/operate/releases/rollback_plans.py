@@ -371,7 +371,10 @@ class Planner:
         changed = set(map(record.get_application, [*undone, *plan.left]))
         for key, release in plan.targets.items():
             last_change = stored.find_last_change(key) or release
-            if release.number < last_change.number:
+            # A newer release has older code if the application was rolled back at that time.
+            newest = record.select(stored.releases[-1].services, key)
+            differs = record.list_changed(newest, record.select(release.services, key))
+            if release.number < last_change.number or differs:
                 stored.rolled_back[key] = release.number
             elif stored.get_current(key) < last_change.number:
                 # The user has gone forward again.
