@@ -246,5 +246,21 @@ class Outages:
                 self.machines.stop(host)
 
 
+def delete_swarm(lab, stack):
+    """Delete the VMs of all managers and workers of a stack."""
+    machines = lab.machines[stack]
+    records = store.Store(lab._records)
+    for record in records.list_of(topology.MACHINE):
+        if (
+            record.name in machines.all
+            and record.inputs["tags"]["environment"] == stack
+        ):
+            records.remove(record.id)
+            machines.volumes.lose(record.name)
+            del machines.all[record.name]
+    machines.operators.clear()
+    machines.swarms.clear()
+
+
 def _get_host(machine_id):
     return host_names.strip_generation(machine_id.rpartition("/")[2])

@@ -51,6 +51,18 @@ _PLAIN_FAILURE = scenarios.Scenario(
         Event("pulumi_up"),
     ],
 )
+_ONE_APPLICATION = scenarios.Scenario(
+    application.Application(env_files=()),
+    [
+        Event("up", stack="prod"),
+        Event("edit", subject="config", value="v1"),
+        Event("edit", subject="blog", value="v1"),
+        Event("up_application", "bob", "prod", "notes"),
+        Event("edit", subject="notes", value="badsql"),
+        Event("up_application", "ci", "prod", "notes"),
+        Event("up_application", "ci", "prod", "blog"),
+    ],
+)
 _RANDOM = scenarios.Scenario(
     application.Application(), scenarios.generate(2).events[:10]
 )
@@ -86,7 +98,7 @@ def _play(lab, scenario):
     with lab:
         team = Team(lab, scenario.app)
         for event in scenario.events:
-            if team.play(event) and event.kind in (*scenarios.COMMANDS, "refresh"):
+            if team.play(event) and event.kind in scenarios.COMMANDS:
                 versions = team.swarms[event.stack].now.specs
                 ada = team.repository.laptops["ada"]
                 steps.append(versions | _read_state(ada, event.stack))
@@ -100,6 +112,7 @@ def _play(lab, scenario):
         pytest.param(_FAILED_RELEASE, id="failed-release"),
         pytest.param(_EVERY_COMMAND, id="every-command", marks=pytest.mark.long),
         pytest.param(_PLAIN_FAILURE, id="plain-failure", marks=pytest.mark.long),
+        pytest.param(_ONE_APPLICATION, id="one-application", marks=pytest.mark.long),
         pytest.param(_RANDOM, id="random", marks=pytest.mark.long),
     ],
 )

@@ -160,6 +160,16 @@ def list_services(commit):
     return [*names, "notes_db", "blog_blog"]
 
 
+def select(entries, name):
+    """Return the entries for the services or the site of one application."""
+    return {key: value for key, value in entries.items() if key.startswith(name)}
+
+
+def get_owner(source):
+    """Return the application that has a source."""
+    return "blog" if source == "blog" else "notes"
+
+
 def get_values(commit, stack, role):
     """Return what a commit gives a service apart from its image."""
     if role == "blog":

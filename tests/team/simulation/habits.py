@@ -29,6 +29,7 @@ class Work:
     def list_events(self):
         weights = {
             self._release: 4,
+            self._release_application: 2,
             self._regret_release: 4,
             self._fail: 4,
             self._get_killed: 3,
@@ -41,6 +42,12 @@ class Work:
     def _release(self):
         return [*self._develop(), *self._deploy()]
 
+    def _release_application(self):
+        """Release one application, while the other application has changed too."""
+        release = self._command("up_application", self._pick.choice(application.SITES))
+        changes = [self._change("edit", site) for site in application.SITES]
+        return [*changes, release, *self._maybe(self._roll_back())]
+
     def _regret_release(self):
         revert = [self._change("revert", "notes"), *self._deploy()]
         sequels = [
@@ -50,6 +57,7 @@ class Work:
             [self._command("promote")],
             [self._command("lift"), *self._deploy()],
             self._maintain(),
+            [self._command("lose_swarm")],
         ]
         return [*self._release(), self._roll_back(), *self._pick.choice(sequels)]
 
@@ -99,6 +107,7 @@ class Work:
             [self._command("refresh"), *self._maybe(*self._deploy())],
             [self._roll_back()],
             [self._command("lift")],
+            [self._command("lose_swarm")],
             self._deploy(),
         ]
         return self._pick.choice(chores)
@@ -114,6 +123,8 @@ class Work:
             [self._roll_back(), fix, *self._deploy()],
             [self._command("up", "--keep-images"), fix],
             [fix, *self._maybe(*self._deploy())],
+            [self._command("lose_swarm"), fix, *self._deploy()],
+            [self._command("up_application", "blog"), fix],
         ]
         return self._pick.choice(reactions)
 
@@ -154,6 +165,8 @@ class Work:
         # With promotions and advice, plain Pulumi makes a third of all deployments.
         if self._pick.random() < 0.55:
             return self._command("pulumi_up")
+        if self._pick.random() < 0.2:
+            return self._command("up_application", "notes")
         option = self._pick.choice([""] * 7 + ["--keep-images", "--pull", "--build"])
         return self._command("up", option)
 

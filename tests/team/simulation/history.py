@@ -20,8 +20,12 @@ class Release:
     running: dict[str, swarms.Version]
     responding: frozenset[str]
     """The sites that responded."""
-    digests: frozenset[str]
-    """The digests of all services, including the migration."""
+    specs: dict[str, swarms.Version]
+    """All services, including the migration."""
+
+    @property
+    def digests(self):
+        return {version.digest for version in self.specs.values()}
 
     def get_version(self, source):
         return _select(self.running, source)[0]
@@ -37,6 +41,8 @@ class Command:
     code: int = 1
     text: str = ""
     is_killed: bool = False
+    is_recovery: bool = False
+    """Whether it creates a new swarm. `before` is then the last moment of the lost swarm."""
     has_built: bool = False
     has_locked_table: bool = False
     people: frozenset[str] = frozenset()
@@ -64,6 +70,22 @@ class Command:
         return "up" in self.words or "promote" in self.words
 
     @property
+    def applications(self):
+        """The application that the command names, or else all applications."""
+        named = [name for name in application.SITES if name in self.words]
+        return tuple(named or application.SITES)
+
+    @property
+    def is_partial(self):
+        return self.applications != application.SITES
+
+    @property
+    def services(self):
+        """The services that the commit has in the command's applications."""
+        services = application.list_services(self.commit)
+        return {name for name in services if name.startswith(self.applications)}
+
+    @property
     def rolls_back(self):
         return "rollback" in self.words and "--lift" not in self.words
 
@@ -75,6 +97,10 @@ class Command:
         return is_written or any(
             task.role == "migrate" or task in self.after.tasks for task in self.started
         )
+
+    def select(self, name):
+        """Return the command with only what has happened to one application."""
+        return dataclasses.replace(self, recording=self.recording.select(name))
 
     def find_number(self):
         """Return the release that the command names, if any."""
@@ -149,12 +175,18 @@ class History:
         self.has_unfinished_promotion = False
         self.was_job_held = False
         """Whether a rollback has happened since the migration last ran."""
+        self.rejected_jobs = set()
+        """The jobs that a rollback has held, because the restored release did not have them."""
         self.digests = set()
         """The images that have run in this stack, or were promoted to it."""
         self.contexts = {}
         """By digest, the compose file with which this stack built an image."""
         self.access = {}
         """By version of a web server, the access rules that it relies on."""
+        self.full_updates = []
+        """The commits of the last successful full update, and of the failed ones after it."""
+        self.released_alone = ""
+        """The application, if `up APPLICATION` has made the newest release."""
         self._tags = tags
         self._before_newest = []
         self._requests = collections.defaultdict(list)
@@ -164,6 +196,10 @@ class History:
         if "promote" in command.words or "--build" in command.words:
             return False
         return "--keep-images" in command.words or self.has_unfinished_promotion
+
+    def can_recover_with(self, commit):
+        """False if the runbook asks for an edit, because a commit has an unreleased service."""
+        return self.good.specs.keys() >= set(application.list_services(commit))
 
     def find_promotion(self, command):
         """Return the release whose images a deployment is to run, if any."""
@@ -259,6 +295,8 @@ class History:
     def make_release(self, command):
         """Return what a successful deployment releases, without its unfinished applications."""
         release = _make_release(command)
+        if command.is_partial:
+            release = _replace_application(self.good, release, *command.applications)
         if not (unfinished := self._list_unfinished(command)):
             return release
         finished = {
@@ -274,9 +312,11 @@ class History:
         for service, version in command.after.specs.items():
             if self.keeps_images(command) and version.digest not in self.good.digests:
                 names.add(service.partition("_")[0])
-        return tuple(names)
+        return tuple(names.intersection(command.applications))
 
     def add(self, command):
+        if command.is_partial:
+            command = command.select(*command.applications)
         self._add_access(command)
         kept_images = command.deploys and self.keeps_images(command)
         if command.deploys:
@@ -285,6 +325,8 @@ class History:
             self._add_rollback(command)
         elif "--lift" in command.words:
             self.rollbacks.clear()
+            self.rejected_jobs.clear()
+        self.rejected_jobs -= {task.service for task in command.started}
         self.digests.update(task.version.digest for task in command.started)
         job = command.before.migration
         has_failed = job and job.state == "failed"
@@ -292,6 +334,8 @@ class History:
             self.was_job_held = True
         elif any(task.role == "migrate" for task in command.started):
             self.was_job_held = False
+        elif command.is_recovery:
+            self.was_job_held = True
         if command.listed:
             numbers = [row["number"] for row in command.listed if row["running"]]
             self.current = self.releases.get(numbers[0]) if numbers else None
@@ -305,10 +349,14 @@ class History:
 
     def _add_deployment(self, command):
         is_refused = command.code and not command.has_changed_services
+        if not command.is_partial:
+            earlier = self.full_updates if command.code else []
+            self.full_updates = [*earlier, command.commit]
         if is_refused and "promote" in command.words and not command.is_killed:
             return
         for source in set(application.SOURCES.values()):
-            self._add_request(command, source)
+            if application.get_owner(source) in command.applications:
+                self._add_request(command, source)
         if not self.find_promotion(command):
             compose = self.app.make_compose(command.commit)
             for version in command.after.specs.values():
@@ -346,6 +394,7 @@ class History:
         number = command.listed[0]["number"]
         if number not in self.releases:
             self.releases[number] = release
+            self.released_alone = command.applications[0] if command.is_partial else ""
             self.undo_targets = list(filter(None, [self.good, self.current]))
             self._before_newest = list(self.undo_targets)
         else:
@@ -360,6 +409,13 @@ class History:
             if before != after:
                 self._reject(command, application.get_source(service), before, after)
         self._reject_unreached(command)
+        for target in self.list_targets(command):
+            self.rejected_jobs |= {
+                service
+                for service in command.after.specs
+                if application.get_role(service) == "migrate"
+                and service not in application.list_services(target.commit)
+            }
         if command.is_killed:
             for rollback in self.rollbacks.values():
                 rollback.is_certain = False
@@ -403,8 +459,21 @@ class History:
 def _make_release(command):
     after = command.after
     responding = frozenset(filter(after.list_served, after.routes))
-    digests = frozenset(after.digests)
-    return Release(command.commit, after.running, responding, digests)
+    return Release(command.commit, after.running, responding, after.specs)
+
+
+def _replace_application(old, new, name):
+    """Return a release in which only one application is new."""
+    (other,) = set(application.SITES) - {name}
+    notes, blog = (new, old) if name == "notes" else (old, new)
+    commit = notes.commit | application.select(blog.commit, "blog")
+    commit["number"] = max(old.commit["number"], new.commit["number"])
+    return Release(
+        commit,
+        application.select(old.running, other) | application.select(new.running, name),
+        (old.responding - {name}) | (new.responding - {other}),
+        application.select(old.specs, other) | application.select(new.specs, name),
+    )
 
 
 def _select(versions, source):

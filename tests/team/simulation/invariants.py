@@ -17,7 +17,17 @@ _HEALTHY = re.compile(r"^Healthy\. Release \d+, commit \w+\.", re.MULTILINE)
 
 def list_violations(command, history):
     """Yield each violated invariant with its evidence."""
-    if command.deploys:
+    if command.is_partial:
+        (name,) = command.applications
+        for evidence in _others_stay(command, name):
+            yield _others_stay.__doc__, evidence
+        command = command.select(name)
+    elif name := _find_only_undone(command, history):
+        command = command.select(name)
+
+    if command.is_recovery:
+        checks = _RECOVERY
+    elif command.deploys:
         checks = _DEPLOYMENT
         if not command.is_killed:
             checks += _FAILURE if command.code else _SUCCESS
@@ -30,6 +40,53 @@ def list_violations(command, history):
     for check in (*checks, _output_is_clean):
         for evidence in check(command, history):
             yield check.__doc__, evidence
+
+
+def _others_stay(command, name):
+    """The release of one application changes nothing in the other application."""
+    (other,) = set(application.SITES) - {name}
+    rest = command.select(other)
+    # A migration that a killed update has left behind may end at any time.
+    for moment in rest.recording.moments:
+        is_same = (moment.specs, moment.digests) == (
+            rest.before.specs,
+            rest.before.digests,
+        )
+        if not is_same or moment.routes != rest.before.routes:
+            yield f"{rest.before} became {moment}"
+    if rest.has_changed_services:
+        yield rest.started
+    if command.has_built and name == "blog":
+        yield "the command built an image of notes"
+
+
+def _swarm_is_recovered(command, _history):
+    """The runbook for a lost swarm succeeds without a build, and every site responds again."""
+    if command.code or command.has_built:
+        yield "the command failed or built an image"
+    for site in filter(command.before.list_served, command.before.routes):
+        if not command.after.list_served(site):
+            yield f"{command.after.routes.get(site)} does not reach {site}"
+
+
+def _same_code_runs(command, history):
+    """A new swarm runs the code that the lost swarm ran."""
+    for task in command.started:
+        allowed = history.list_allowed(command, task.service, "code")
+        if task.role != "migrate" and task.version.code not in allowed:
+            yield f"expected {sorted(allowed)}; got {task}"
+
+
+def _only_released_migration_runs(command, history):
+    """A new swarm runs no unreleased migration, and none that is older than the data."""
+    last = command.before.migration
+    for task in command.started:
+        if task.role == "migrate":
+            released = history.good.specs.get(task.service)
+            if not released or task.version.code != released.code:
+                yield f"{task} is not released"
+            elif last and task.version.code != last.version.code:
+                yield f"{task} ran after {last}"
 
 
 def _one_version(command, history):
@@ -176,8 +233,8 @@ def _only_requested_versions(command, history):
 def _request_runs(command, history):
     """After a successful deployment, the swarm runs what was asked for."""
     after = command.after
-    services = application.list_services(command.commit)
-    if after.specs.keys() != set(services):
+    services = sorted(command.services)
+    if after.specs.keys() != command.services:
         yield f"expected {services}; got {list(after.specs)}"
     for service in services:
         if application.get_role(service) == "migrate":
@@ -195,7 +252,7 @@ def _migration_has_run(command, history):
     # releases.md, "Roll back" and "Change hosts or people without releasing code": the job
     # may get zero replicas.
     is_exempt = "notes" in history.rollbacks or history.keeps_images(command)
-    if command.commit["migrate"] and not is_exempt:
+    if f"notes_{command.commit['migrate']}" in command.services and not is_exempt:
         job = _find_run(command, command.after)
         code = history.get_request(command, "notes")["code"]
         if not job or (job.version.code, job.state) != (code, "complete"):
@@ -204,13 +261,15 @@ def _migration_has_run(command, history):
 
 def _access_is_declared(command, history):
     """After a successful deployment, each site has the access rules of the commit."""
-    for site in application.SITES if history.app.has_sites else ():
+    for site in command.applications if history.app.has_sites else ():
         route = command.after.routes.get(site)
         declared = application.get_access(command.commit, site)
         allowed = declared
         is_older = history.keeps_images(command) or history.find_promotion(command)
-        if site in command.before.routes and (is_older or site in history.rollbacks):
-            # sites.md, "Routes and releases": older code keeps its protection.
+        is_postponed = is_older or site in history.rollbacks or command.is_partial
+        if site in command.before.routes and is_postponed:
+            # sites.md, "Routes and releases": older code keeps its protection, and
+            # `up APPLICATION` does not apply postponed routes.
             allowed |= command.before.routes[site].access
         if not route or not declared <= route.access <= allowed:
             yield f"{site} has {route}"
@@ -245,7 +304,7 @@ def _good_commit_deploys(command, history):
     """A good commit deploys from every machine, and a refusal changes no service."""
     requested = [
         history.list_allowed(command, service, part)
-        for service in application.list_services(command.commit)
+        for service in command.services
         for part in ("code", "variable")
     ]
     job = command.after.migration
@@ -418,19 +477,46 @@ def _may_refuse(command, history):
         return True
     if "promote" in command.words and _may_refuse_promotion(command, history):
         return True
+    if command.is_partial and _needs_full_update(command, history):
+        return True
 
     # releases.md, "Change hosts or people without releasing code" and "Bring a change to
     # production": a new service needs a build.
-    services = set(application.list_services(command.commit))
+    services = command.services
     if history.keeps_images(command):
         return bool(services - command.before.specs.keys())
     promotion = history.find_promotion(command)
     return promotion and services - set(application.list_services(promotion.commit))
 
 
+def _needs_full_update(command, history):
+    # applications.md, "Release one application": it cannot change settings or routes, or
+    # remove a service.
+    (name,) = command.applications
+    keys = [f"{history.stack} colleague", f"{name} port", f"{name} access"]
+    for commit in history.full_updates:
+        services = {
+            one for one in application.list_services(commit) if one.startswith(name)
+        }
+        is_changed = any(commit[key] != command.commit[key] for key in keys)
+        if is_changed or services - command.services:
+            return True
+    return False
+
+
+def _find_only_undone(command, history):
+    """Return the application to which a rollback has limited itself, if it may do so."""
+    # applications.md, "Release one application": `rollback` undoes that release.
+    name = history.released_alone
+    if not name or not command.rolls_back or command.find_number():
+        return ""
+    (other,) = set(application.SITES) - {name}
+    return "" if command.select(other).has_changed_services else name
+
+
 def _may_refuse_promotion(command, history):
     # releases.md, "Bring a change to production": `promote` needs a running release, its
-    # commit or compose files, and images that are not rolled back.
+    # commit or compose files, and no image or job that is rolled back.
     release = command.promoted
     if release is None:
         return True
@@ -439,12 +525,12 @@ def _may_refuse_promotion(command, history):
         undone = {one["code"] for one in (rollback.rejected, *rollback.requests)}
         if code in undone - {rollback.restored["code"]}:
             return True
-        # releases.md, "Limits": another checkout may have the rejected values or job.
+        # releases.md, "Limits": another checkout may have the rejected values.
         is_other = any(command.commit != commit for commit in rollback.commits)
-        job = command.commit["migrate"] if source == "notes" else ""
-        has_new_job = job and any(job != one["migrate"] for one in rollback.commits)
-        if is_other and (rollback.restores_values or has_new_job):
+        if is_other and rollback.restores_values:
             return True
+    if command.services & history.upstream.rejected_jobs:
+        return True
     return command.is_behind and any(
         make(release.commit) != make(command.commit)
         for make in (history.app.make_compose, history.app.make_blog)
@@ -495,6 +581,15 @@ _SUCCESS = (
     _change_is_release,
 )
 _FAILURE = (_good_commit_deploys, _previous_version_serves, _route_follows_code)
+_RECOVERY = (
+    _swarm_is_recovered,
+    _same_code_runs,
+    _only_released_migration_runs,
+    _rejected_stays_away,
+    _code_is_protected,
+    _request_runs,
+    _mixture_is_no_release,
+)
 _ROLLBACK = (
     _one_version,
     _release_is_restored,

@@ -16,6 +16,7 @@ class Repository:
         """The commits, the oldest first. Each has its position as `number`."""
         self._app = app
         self._commits = {}
+        self._hashes = []
         self._jobs = itertools.count(1)
 
         commit = app.make_first_commit()
@@ -46,6 +47,21 @@ class Repository:
             self._commits[actor] = self.head
         return laptop
 
+    def find_commit(self, prefix):
+        """Return the commit whose hash begins with a prefix."""
+        (number,) = [
+            number for number, one in enumerate(self._hashes) if one.startswith(prefix)
+        ]
+        return self.main[number]
+
+    def check_out(self, commit, stack):
+        """Return a new clone at a commit, with the current settings of a stack."""
+        clone = self.pull("ci")
+        clone.git("checkout", self._hashes[commit["number"]])
+        clone.git("checkout", "main", "--", f"deploy/Pulumi.{stack}.yaml")
+        self._commits[clone.name] = commit | application.select(self.head, stack)
+        return clone
+
     def push(self, laptop, commit):
         """Write a commit's files, and make it the head of main."""
         laptop.compose(**self._app.make_compose(commit))
@@ -56,7 +72,7 @@ class Repository:
             operators = {name: _create_key(name) for name in people}
             settings = self._app.make_settings(commit, stack)
             laptop.set(stack, operators=operators, **settings)
-        laptop.commit()
+        self._hashes.append(laptop.commit())
         self._origin = laptop
         self.main.append(commit | {"number": len(self.main)})
         self._commits[laptop.name] = self.head

@@ -12,8 +12,19 @@ import yaml
 from tests.team import fast_lab
 from tests.team.simulation import application, habits, team
 
-COMMANDS = ("up", "pulumi_up", "promote", "rollback")
-"""The kinds of events that deploy."""
+COMMANDS = (
+    "up",
+    "up_application",
+    "pulumi_up",
+    "promote",
+    "rollback",
+    "lift",
+    "refresh",
+    "import_env",
+    "follow_advice",
+    "lose_swarm",
+)
+"""The kinds of events that run commands."""
 LENGTH = 50
 """How many events of a scenario are played."""
 

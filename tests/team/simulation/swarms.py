@@ -10,7 +10,7 @@ import json
 from unittest import mock
 
 from tests.doubles import memory_swarm, memory_tasks, virtual_time
-from tests.team import proxy
+from tests.team import outages, proxy
 from tests.team.simulation import application
 
 _MIGRATION_SECONDS = 3
@@ -85,6 +85,15 @@ class Moment:
     def digests(self):
         return [version.digest for version in self.specs.values()]
 
+    def select(self, name):
+        """Return the part of the swarm that belongs to one application."""
+        return Moment(
+            application.select(self.specs, name),
+            tuple(task for task in self.tasks if task.service.startswith(name)),
+            application.select(self.jobs, name),
+            application.select(self.routes, name),
+        )
+
     def list_tasks(self, service):
         return [task for task in self.tasks if task.service == service]
 
@@ -111,6 +120,15 @@ class Recording:
     moments: list[Moment]
     starts: list[tuple[Task, Moment]] = dataclasses.field(default_factory=list)
     """Each task that started, even if it failed at once, with the swarm at that time."""
+
+    def select(self, name):
+        """Return what has happened to one application."""
+        starts = [
+            (task, moment.select(name))
+            for task, moment in self.starts
+            if task.service.startswith(name)
+        ]
+        return Recording([moment.select(name) for moment in self.moments], starts)
 
 
 class Swarms:
@@ -180,6 +198,19 @@ class Watcher:
         if self.swarm:
             self._prune_tasks()
         return self.recording
+
+    def lose(self, stack):
+        """Delete the swarm's hosts. The migrations stay on record, as their effects do."""
+        outages.delete_swarm(self._lab, stack)
+        self.swarm = self._revision = None
+        self._running = []
+        self._deadlines = {}
+        self._routes = {}
+        self._coming_routes = []
+        for name, job in self._jobs.items():
+            state = "failed" if job.state == "running" else job.state
+            self._jobs[name] = dataclasses.replace(job, id="", state=state)
+        self.recording.moments.append(Moment(jobs=dict(self._jobs)))
 
     def wait(self, seconds):
         """Let the swarm continue without any command."""

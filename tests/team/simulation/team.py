@@ -12,6 +12,7 @@ _IMPORT = re.compile(r"azure-swarm (env import[^'`\n]*?) --cloud azure")
 _ADVICE = re.compile(
     r"(?:[Rr]un\s+'|\n> )azure-swarm ((?:up|promote|rollback)\b[^'\n]*)"
 )
+_DEPLOYED = re.compile(r"The deployed commit is (\w+)")
 _ADVICE_WORKS = "The advice after a failure leads to one complete release."
 _SIGNALS = 128
 _SECONDS_TO_NOTICE = 30
@@ -26,7 +27,7 @@ class Event:
     actor: str = "ada"
     stack: str = "test"
     subject: str = ""
-    """A key of the commit, a role, an option of `up`, or whose advice to follow."""
+    """A key of the commit, a role, an argument of `up`, or whose advice to follow."""
     value: str = ""
     age: int | None = None
     """Names a release: 0 is the newest, 1 the one before."""
@@ -137,6 +138,10 @@ class Team:
         self._deploy(event, f"up --yes {event.subject}")
         return True
 
+    def up_application(self, event):
+        """Release one application."""
+        return self.up(event)
+
     def pulumi_up(self, event):
         self._deploy(event, "pulumi up --yes --skip-preview")
         return True
@@ -167,6 +172,26 @@ class Team:
 
     def refresh(self, event):
         return self._maintain(event, "refresh --yes")
+
+    def lose_swarm(self, event):
+        """Delete all managers, and follow "All managers are lost" in docs/disasters.md."""
+        past = self._histories[event.stack]
+        watcher = self.swarms[event.stack]
+        if not past.good or watcher.has_locked_table:
+            return False
+        listing = self._open(event).must(f"releases -s {event.stack}").text
+        commit = self.repository.find_commit(_DEPLOYED.search(listing)[1])
+        if not past.can_recover_with(commit):
+            return False
+
+        self._tell(f"the swarm of {event.stack} is lost")
+        checkout = self.repository.check_out(commit, event.stack)
+        lost = watcher.now
+        watcher.lose(event.stack)
+        checkout.must(f"refresh --force --yes -s {event.stack}")
+        command = self._run(event, "up --keep-images --yes", checkout, lost)
+        self._last_deployments[event.stack] = command
+        return True
 
     def follow_advice(self, event):
         """Run the commands that a failed deployment printed, or those that `status` prints."""
@@ -239,9 +264,12 @@ class Team:
         laptop = self.repository.laptops[person]
         self.repository.push(laptop, self.repository.head | stored)
 
-    def _run(self, event, line):
-        """Run a command, check it, and add it to the stack's history."""
-        checkout = self._open(event)
+    def _run(self, event, line, checkout=None, lost=None):
+        """Run a command, check it, and add it to the stack's history.
+
+        `lost` is the last moment of a swarm that the command replaces.
+        """
+        checkout = checkout or self._open(event)
         words = line.replace("--cloud azure", "").split()
         if "-s" not in words:
             words += ["-s", event.stack]
@@ -252,6 +280,9 @@ class Team:
         }
         command = commands[event.stack]
         command.words = words
+        if lost:
+            command.is_recovery = True
+            command.recording.moments.insert(0, lost)
         if "promote" in words:
             self._note_promotion(command)
 
