@@ -344,6 +344,24 @@ def test_a_renamed_service_gets_the_port_of_its_rolled_back_code(fast_lab, keys,
     assert proxy.request(fast_lab, _URL)[0] == "notes_front:81"
 
 
+def recover_swarm(ada, stack):
+    outages.delete_swarm(ada.lab, stack)
+    ada.must(f"refresh --force --yes -s {stack}")
+    ada.must(f"up --keep-images --yes -s {stack}")
+
+
+def test_a_new_swarm_routes_to_the_port_of_rolled_back_code(fast_lab):
+    ada = start(fast_lab)
+    commit(ada, "v2", port=81)
+    ada.must("up --yes")
+    ada.must("rollback --yes")
+
+    recover_swarm(ada, "dev")
+
+    assert fast_lab.running()["web"] == "v1"
+    assert proxy.request(fast_lab, _URL)[0] == "notes_web:80"
+
+
 def start_prod(fast_lab):
     stacks = ("test", "prod")
     ada = fast_lab.start({"web": site("web")}, stacks=stacks)

@@ -63,10 +63,15 @@ class RouteChange:
 
     def finish(self, services: Mapping[str, pulumi.Resource]) -> compose.StackSpec:
         """Return the proxies' model, with the routes that suit the routed services' outcome."""
-        if not self._is_deployed:
-            return self._model
+        kept = self._cluster.update.kept_ports
         routes: pulumi.Output[str]
-        routes = self._declared.apply(lambda text: self._finish(text, services))
+        if self._is_deployed:
+            routes = self._declared.apply(lambda text: self._finish(text, services))
+        elif any(kept.values()):
+            # A new swarm has no live routes, but may run older code.
+            routes = self._declared.apply(lambda text: routing.move_ports(text, kept))
+        else:
+            return self._model
         data = base64.b64encode(secret_texts.make_placeholder("SITES").encode())
         config = {**self._model.configs["sites"], "Data": data.decode()}
         return dataclasses.replace(
