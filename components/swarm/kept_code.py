@@ -31,7 +31,11 @@ def keep_ports(
     deployed = Service(next(iter(present.list_specs(service.name)), None))
     # A service of 0.3.0 has no label with its ports.
     recorded = routing.index_ports(update.routes)
-    ports = tested = deployed.backend_ports or recorded.get(service.name, "")
+    ports = deployed.backend_ports or recorded.get(service.name, "")
+    # After the loss of the swarm, only the release record has the ports.
+    for working in update.record.list_working(service.name):
+        ports = ports or working.backend_ports
+    tested = ports
     if hold:
         tested = hold.target.backend_ports
     elif update.request.promotion:

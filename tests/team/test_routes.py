@@ -362,6 +362,17 @@ def test_a_new_swarm_routes_to_the_port_of_rolled_back_code(fast_lab):
     assert proxy.request(fast_lab, _URL)[0] == "notes_web:80"
 
 
+def test_a_new_swarm_routes_to_the_port_of_promoted_code(fast_lab):
+    ada = start_prod(fast_lab)
+    commit(ada, "v2", port=81, private="/a")
+    ada.must("up -s prod --yes")
+
+    recover_swarm(ada, "prod")
+
+    assert fast_lab.running("prod")["web"] == "v1"
+    assert proxy.request(fast_lab, _URL, "prod")[0] == "notes_web:80"
+
+
 def start_prod(fast_lab):
     stacks = ("test", "prod")
     ada = fast_lab.start({"web": site("web")}, stacks=stacks)
