@@ -114,9 +114,13 @@ def _compare(environment: Environment) -> Iterator[str]:
     machines = environment.world
     plan = environment.plan
     machines.pass_time(30)
-    if len(machines.swarms) != 1:
+    # A refused edit may have left a second swarm, without machines.
+    swarm = next(
+        (one for one in machines.swarms if one.id == environment.swarm_id), None
+    )
+    if swarm is None:
+        yield "there is no swarm to compare"
         return
-    swarm = machines.swarm
     if not swarm.has_leader():
         yield "the swarm has lost its quorum"
     wanted = [f"manager-{number}" for number in range(plan.managers)]

@@ -133,15 +133,14 @@ class Rollback:
     """False once a fix may have ended the rollback, for example in a failed update."""
 
     @property
+    def restores_port(self):
+        codes = [self.restored["code"], self.rejected["code"]]
+        return len({application.get_port(one) for one in codes if "-port" in one}) > 1
+
+    @property
     def restores_values(self):
         """True if it has restored a command, variable, config or backend port."""
-        codes = [self.restored["code"], self.rejected["code"]]
-        ports = {application.get_port(code) for code in codes if "-port" in code}
-        return len(ports) > 1 or self.restored.keys() != {"code"}
-
-    def must_hold(self, request):
-        """True if a deployment asks for exactly what was rejected."""
-        return self.is_certain and self.rejected.items() <= request.items()
+        return self.restores_port or self.restored.keys() != {"code"}
 
     def may_hold(self, request):
         """False if a deployment has new code, or a new value for all restored values."""
@@ -175,6 +174,8 @@ class History:
         self.has_unfinished_promotion = False
         self.was_job_held = False
         """Whether a rollback has happened since the migration last ran."""
+        self.was_job_suspended = False
+        """Whether the last rollback has left the migration out."""
         self.rejected_jobs = set()
         """The jobs that a rollback has held, because the restored release did not have them."""
         self.digests = set()
@@ -191,11 +192,34 @@ class History:
         self._before_newest = []
         self._requests = collections.defaultdict(list)
 
+    @property
+    def has_newer_service(self):
+        """True if a rollback has left a service that the restored release does not have."""
+        names = application.list_services(self.good.commit)
+        return bool(self.good.running.keys() - set(names))
+
     def keeps_images(self, command):
         """True if a deployment is to leave every service its image."""
         if "promote" in command.words or "--build" in command.words:
             return False
         return "--keep-images" in command.words or self.has_unfinished_promotion
+
+    def must_hold(self, command, source):
+        """True if a deployment asks for exactly what a rollback has rejected."""
+        rollback = self.rollbacks[source]
+        request = self.get_request(command, source)
+        if command.promoted and rollback.restores_port:
+            # releases.md, "Roll back": an edit of a restored value, here the port, is a fix.
+            port = command.commit[f"{source} port"]
+            if port != application.get_port(request["code"]):
+                return False
+        return rollback.is_certain and rollback.rejected.items() <= request.items()
+
+    def is_revert_of_failure(self, task, old):
+        """True if a task's code had run without a release, and other code was built since."""
+        is_released = self.good and old.digest in self.good.digests
+        earlier = self._requests[task.source]
+        return not is_released and earlier and earlier[-1]["code"] != old.code
 
     def can_recover_with(self, commit):
         """False if the runbook asks for an edit, because a commit has an unreleased service."""
@@ -243,6 +267,11 @@ class History:
             return self._list_kept(command.before, service)
 
         allowed = {(request | values)[part]}
+        if command.is_recovery and service in command.before.running:
+            # disasters.md, "All managers are lost": a failed service gets its working values.
+            working = command.before.running[service]
+            is_failed = application.is_faulty(str(values))
+            allowed |= {getattr(working, part)} if is_failed else set()
         rollback = self.rollbacks.get(source)
         if rollback and part in rollback.restored:
             # An update that keeps the images deploys no fix, whatever code a failed one had.
@@ -281,6 +310,15 @@ class History:
         number = command.find_number()
         return [self.releases[number]] if number else self.undo_targets
 
+    def find_only_undone(self, command):
+        """Return the application to which a rollback has limited itself, if it may do so."""
+        # applications.md, "Release one application": `rollback` undoes that release.
+        name = self.released_alone
+        if not name or not command.rolls_back or command.find_number():
+            return ""
+        (other,) = set(application.SITES) - {name}
+        return "" if command.select(other).has_changed_services else name
+
     def get_needed_access(self, command, site, code):
         """Return the access rules that a version must not be served without."""
         needed = self.access.get(code, frozenset())
@@ -317,6 +355,7 @@ class History:
     def add(self, command):
         if command.is_partial:
             command = command.select(*command.applications)
+        known = set(self.releases)
         self._add_access(command)
         kept_images = command.deploys and self.keeps_images(command)
         if command.deploys:
@@ -338,6 +377,11 @@ class History:
             self.was_job_held = True
         if command.listed:
             numbers = [row["number"] for row in command.listed if row["running"]]
+            if command.is_partial and not numbers:
+                # A failure in the other application hides the mark.
+                numbers = list(self.releases.keys() - known)
+                if not numbers:
+                    return
             self.current = self.releases.get(numbers[0]) if numbers else None
 
     def _add_access(self, command):
@@ -377,13 +421,14 @@ class History:
 
     def _add_request(self, command, source):
         request = self.get_request(command, source)
+        must_hold = source in self.rollbacks and self.must_hold(command, source)
         earlier = self._requests[source]
         if command.code == 0 and not self.keeps_images(command):
             earlier.clear()
         earlier.append(request)
 
         rollback = self.rollbacks.get(source)
-        if rollback and not rollback.must_hold(request):
+        if rollback and not must_hold:
             rollback.is_certain = False
             is_released = command.code == 0 and not self.keeps_images(command)
             if is_released and not rollback.may_hold(request):
@@ -404,8 +449,12 @@ class History:
         self.good = release
 
     def _add_rollback(self, command):
+        self.was_job_suspended = all(task.role != "migrate" for task in command.started)
         for service, after in command.after.running.items():
             before = command.before.specs.get(service, after)
+            if self.has_unfinished_promotion and self.good:
+                # releases.md, "Bring a change to production": it can be repeated.
+                before = self.good.running.get(service, before)
             if before != after:
                 self._reject(command, application.get_source(service), before, after)
         self._reject_unreached(command)
@@ -423,7 +472,10 @@ class History:
             self.undo_targets = self.list_targets(command)
         elif command.has_changed_services or command.code == 0:
             commit = (self.list_targets(command) or [self.good])[0].commit
-            self.good = dataclasses.replace(_make_release(command), commit=commit)
+            restored = dataclasses.replace(_make_release(command), commit=commit)
+            if name := self.find_only_undone(command):
+                restored = _replace_application(self.good, restored, name)
+            self.good = restored
             number = command.find_number()
             # Repeating a rollback goes no further, unless it has restored the newest release.
             is_newest = number == max(self.releases)

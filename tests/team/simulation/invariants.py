@@ -22,7 +22,7 @@ def list_violations(command, history):
         for evidence in _others_stay(command, name):
             yield _others_stay.__doc__, evidence
         command = command.select(name)
-    elif name := _find_only_undone(command, history):
+    elif name := history.find_only_undone(command):
         command = command.select(name)
 
     if command.is_recovery:
@@ -77,16 +77,21 @@ def _same_code_runs(command, history):
             yield f"expected {sorted(allowed)}; got {task}"
 
 
-def _only_released_migration_runs(command, history):
-    """A new swarm runs no unreleased migration, and none that is older than the data."""
+def _only_proven_migration_runs(command, history):
+    """A new swarm runs no migration that has never succeeded, or is older than the data."""
     last = command.before.migration
     for task in command.started:
-        if task.role == "migrate":
-            released = history.good.specs.get(task.service)
-            if not released or task.version.code != released.code:
-                yield f"{task} is not released"
-            elif last and task.version.code != last.version.code:
-                yield f"{task} ran after {last}"
+        if task.role != "migrate":
+            continue
+        released = history.good.specs.get(task.service)
+        # disasters.md, "All managers are lost": a job runs its last successful image again.
+        proven = {released.code} if released else set()
+        if last and last.state == "complete":
+            proven.add(last.version.code)
+        if task.version.code not in proven:
+            yield f"{task} has never succeeded"
+        elif last and task.version.code != last.version.code:
+            yield f"{task} ran after {last}"
 
 
 def _one_version(command, history):
@@ -109,13 +114,16 @@ def _one_version(command, history):
         yield f"notes runs {sorted(codes)}"
 
 
-def _mixture_is_no_release(command, _history):
+def _mixture_is_no_release(command, history):
     """An update that keeps mixed versions reports them, and does not record a release."""
     codes = command.after.list_codes("notes")
     if len(codes) > 1:
         if any(row["running"] for row in command.listed):
             yield f"`releases` marks {sorted(codes)} as a release"
-        if "mixed versions" not in " ".join(command.text.split()):
+        # releases.md, "Limits": only the rollback names a newer service that it has left.
+        is_left = codes <= {version.code for version in history.good.running.values()}
+        is_left = is_left and history.has_newer_service
+        if "mixed versions" not in " ".join(command.text.split()) and not is_left:
             yield f"the output does not report {sorted(codes)}"
 
 
@@ -128,11 +136,13 @@ def _rejected_stays_away(command, history):
             # releases.md, "Limits": the rollback has not changed this newer service.
             continue
         rollback = history.rollbacks.get(task.source)
-        if rollback and rollback.must_hold(history.get_request(command, task.source)):
+        if rollback and history.must_hold(command, task.source):
             undone = rollback.rejected.items() - rollback.restored.items()
+            # releases.md, "Roll back": a rollback that names a job runs it, and does not hold it.
+            is_held = task.role == "migrate" and history.was_job_suspended
             if undone & vars(task.version).items():
                 yield task
-            elif task.role == "migrate" and "code" in dict(undone):
+            elif is_held and "code" in dict(undone):
                 yield f"the held job ran: {task}"
 
 
@@ -213,6 +223,8 @@ def _route_follows_code(command, history):
         if history.keeps_images(command):
             codes |= command.before.list_codes(site)
         fits = set(map(application.get_port, codes)) == {command.commit[f"{site} port"]}
+        if not fits and _promotes_to_other_port(command, route, code):
+            continue
         is_released = (
             fits and not command.code and code in command.after.list_codes(site)
         )
@@ -432,6 +444,17 @@ def _compare(command, history, service, version):
             yield f"{service}: expected the {part} {sorted(allowed)}; got {version}"
 
 
+def _promotes_to_other_port(command, route, code):
+    # releases.md, "Limits": `promote` warns, and keeps only a port that is already in use.
+    port = application.get_port(code)
+    is_used = any(
+        (old.service, old.port) == (route.service, port)
+        for old in command.before.routes.values()
+    )
+    is_warned = "Check that their ports" in command.text
+    return command.promoted and is_warned and not is_used
+
+
 def _find_run(command, moment):
     """Return the last run of the commit's job. A failed rename leaves another job behind."""
     return moment.jobs.get(f"notes_{command.commit['migrate']}")
@@ -461,8 +484,9 @@ def _has_new_build(command, history, task, old):
         return True
     if promotion := history.find_promotion(command):
         return task.version.digest in promotion.digests
-    # releases.md, "Limits": `up --build` ends a promotion, or the image has a compose file.
-    if history.promotion:
+    # releases.md, "Limits": `up --build` ends a promotion, a revert follows an unfinished
+    # update, or the image has a compose file.
+    if history.promotion or history.is_revert_of_failure(task, old):
         return True
     has_compose = task.source == "notes" and not history.app.ignores_compose
     context = history.contexts.get(old.digest)
@@ -504,16 +528,6 @@ def _needs_full_update(command, history):
     return False
 
 
-def _find_only_undone(command, history):
-    """Return the application to which a rollback has limited itself, if it may do so."""
-    # applications.md, "Release one application": `rollback` undoes that release.
-    name = history.released_alone
-    if not name or not command.rolls_back or command.find_number():
-        return ""
-    (other,) = set(application.SITES) - {name}
-    return "" if command.select(other).has_changed_services else name
-
-
 def _may_refuse_promotion(command, history):
     # releases.md, "Bring a change to production": `promote` needs a running release, its
     # commit or compose files, and no image or job that is rolled back.
@@ -525,9 +539,11 @@ def _may_refuse_promotion(command, history):
         undone = {one["code"] for one in (rollback.rejected, *rollback.requests)}
         if code in undone - {rollback.restored["code"]}:
             return True
-        # releases.md, "Limits": another checkout may have the rejected values.
+        # releases.md, "Limits": another checkout may have the rejected values or job.
         is_other = any(command.commit != commit for commit in rollback.commits)
-        if is_other and rollback.restores_values:
+        job = command.commit["migrate"] if source == "notes" else ""
+        has_new_job = job and any(job != one["migrate"] for one in rollback.commits)
+        if is_other and (rollback.restores_values or has_new_job):
             return True
     if command.services & history.upstream.rejected_jobs:
         return True
@@ -584,7 +600,7 @@ _FAILURE = (_good_commit_deploys, _previous_version_serves, _route_follows_code)
 _RECOVERY = (
     _swarm_is_recovered,
     _same_code_runs,
-    _only_released_migration_runs,
+    _only_proven_migration_runs,
     _rejected_stays_away,
     _code_is_protected,
     _request_runs,
