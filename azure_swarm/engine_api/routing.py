@@ -45,6 +45,11 @@ def list_numbers(ports: str) -> set[str]:
     return set(re.findall(r"=(\d+)", ports))
 
 
+def list_names(ports: str) -> set[str]:
+    """List the names of Traefik's services in a label such as `web=80`."""
+    return set(re.findall(r"(\S+)=", ports))
+
+
 def match_ports(old: str, new: str) -> dict[str, str]:
     """Map each replaced port of a label, such as `web=80`, to its new number.
 

@@ -7,7 +7,7 @@ import collections
 import dataclasses
 from collections.abc import Collection, Mapping, Sequence
 
-from azure_swarm.engine_api import Service, automation, databases, one_off_jobs
+from azure_swarm.engine_api import Service, automation, databases, one_off_jobs, routing
 from azure_swarm.releases import record, versions
 
 Holds = dict[str, record.Hold]
@@ -201,11 +201,16 @@ def _find_former_port(
     member: Candidate,
     declared: Collection[str],
 ) -> versions.Parts:
-    """Return the backend port that the restored code had under a service's former name."""
+    """Return the backend port that the restored code had under a service's former name.
+
+    Several sites may share one source, so the former service must have had the same routes.
+    """
+    routed = routing.list_names(member.version.backend_ports)
     restored = (stored.find(model.release) or stored).services
     own = record.select(restored, record.get_application(member.name))
     for name, former in own.items():
         is_renamed = name not in declared and former.has_source(model.target.source)
+        is_renamed &= routing.list_names(former.backend_ports) == routed
         is_moved = versions.BACKEND_PORT in former.list_changes(member.version)
         if is_renamed and is_moved and not member.version.port_parts:
             return {versions.BACKEND_PORT: former.backend_ports}

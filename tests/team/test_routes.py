@@ -344,6 +344,21 @@ def test_a_renamed_service_gets_the_port_of_its_rolled_back_code(fast_lab, keys,
     assert proxy.request(fast_lab, _URL)[0] == "notes_front:81"
 
 
+def test_a_renamed_service_does_not_get_the_port_of_another_site(fast_lab):
+    ada = start(fast_lab)
+    admin = site("admin", port=90) | {"build": "web"}
+    ada.compose({"web": site("web"), "admin": admin})
+    ada.release("v2")
+    ada.release("v3")
+    ada.must("rollback --yes")
+    ada.compose({"front": site("web")})
+
+    ada.must("up --yes")
+
+    assert fast_lab.running()["front"] == "v2"
+    assert proxy.request(fast_lab, _URL)[0] == "notes_front:80"
+
+
 def recover_swarm(ada, stack):
     outages.delete_swarm(ada.lab, stack)
     ada.must(f"refresh --force --yes -s {stack}")
