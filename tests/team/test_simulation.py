@@ -4,10 +4,14 @@ import pytest
 
 from tests.team.simulation import scenarios
 
+_SEED_WITH_EVERY_COMMAND = 30008
 
-@pytest.mark.long
-def test_every_machine_deploys_the_same_and_no_bad_release_stays():
-    outcome = scenarios.play(scenarios.generate(1))
+
+@pytest.mark.parametrize("seed", [1, 2, _SEED_WITH_EVERY_COMMAND])
+def test_every_machine_deploys_the_same_and_no_bad_release_stays(seed):
+    outcome = scenarios.play(scenarios.generate(seed))
 
     assert not outcome.violations, str(outcome)
-    assert {event.kind for event in outcome.scenario.events} >= {*scenarios.COMMANDS}
+    if seed == _SEED_WITH_EVERY_COMMAND:
+        played = {event.kind for event in outcome.scenario.events}
+        assert played >= {*scenarios.COMMANDS}
