@@ -179,12 +179,15 @@ def _extend(
         # It had this source before the rejected release.
         return None
 
+    # If only the compose files had changed, an edit since then may have fixed these values.
+    is_edited = not any(one.has_content(wanted.source) for one in model.rejected)
+    undone = target if is_edited and _is_rebuild(model) else wanted
     rejected = [
         dataclasses.replace(
             version,
-            hashes=wanted.hashes,
-            values=wanted.values,
-            backend_ports=wanted.backend_ports,
+            hashes=undone.hashes,
+            values=undone.values,
+            backend_ports=undone.backend_ports,
         )
         for version in model.rejected
     ]

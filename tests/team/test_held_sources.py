@@ -269,6 +269,24 @@ def test_the_release_of_another_application_does_not_record_a_mixture():
     assert stored.find(3).services == {"notes_web": good} | blog
 
 
+@pytest.mark.parametrize("is_repeated", [False, True])
+def test_the_rollback_of_a_rebuild_does_not_reject_a_fixed_value(fast_lab, is_repeated):
+    team = Team(fast_lab)
+    fast_lab.fails = lambda container: "MODE=broken" in container.get("Env", ())
+    team.release("v1")
+    team.edit("web", environment={"MODE": "broken"})
+    assert team.ada.run("up --yes").code == 1
+    team.ada.must("rollback --yes")
+    if is_repeated:
+        team.ada.must("up --yes")
+
+    team.edit("web", environment={"MODE": "fixed"})
+    team.ada.must("up --yes")
+
+    container = fast_lab.specs()["notes_web"]["TaskTemplate"]["ContainerSpec"]
+    assert container["Env"] == ["MODE=fixed"]
+
+
 def test_a_fixed_variable_of_one_service_ends_the_rollback_of_its_source(fast_lab):
     team = Team(fast_lab)
     team.release("v1")
