@@ -163,13 +163,21 @@ def _extend(
     most similar held service, which after a rename is its former self.
     """
     wanted = member.version
-    model = min(others, key=lambda hold: len(wanted.list_changes(hold.rejected[0])))
+    # A suspended job may have no older image, so it is a model only for another job.
+    suitable = [
+        hold
+        for hold in others
+        if not hold.is_suspended or _is_job(stored, hold, member, hold.target)
+    ]
+    model = min(
+        suitable or others, key=lambda hold: len(wanted.list_changes(hold.rejected[0]))
+    )
     target = (stored.find(model.release) or stored).services.get(member.name)
     if databases.is_database(member.spec.source) and member.name in stored.services:
         return None
     if target is None:
         parts = model.list_parts(wanted)
-        if not parts and not model.replaces_image:
+        if not (parts or model.replaces_image or (model.is_suspended and suitable)):
             return None
         parts = {**_find_former_port(stored, model, member, declared), **parts}
         target = wanted.roll_back(model.target, parts)

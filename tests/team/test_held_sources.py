@@ -79,6 +79,29 @@ def test_what_the_rejected_release_added_is_held_here_and_in_prod(fast_lab):
     assert team.migrations == ["v1"]
 
 
+@pytest.mark.parametrize(
+    ("successor", "is_job"), [("migrate_again", True), ("mailer", False)]
+)
+def test_the_successor_of_an_added_job_does_not_run_the_rejected_code(
+    fast_lab, successor, is_job
+):
+    team = Team(fast_lab)
+    team.release("v1")
+    team.edit("migrate_more", build=".", command=["backfill"])
+    done = {"condition": "service_completed_successfully"}
+    team.edit("worker", depends_on={"migrate_more": done})
+    team.release("v2")
+    team.ada.must("rollback --yes")
+    team.migrations.clear()
+
+    job = team.services.pop("migrate_more")
+    team.services["worker"]["depends_on"] = {successor: done} if is_job else {}
+    team.edit(successor, **job)
+    team.ada.must("up --yes")
+
+    assert (team.migrations, team.serving()) == ([], {"v1"})
+
+
 def test_new_code_does_not_start_without_its_held_migration(fast_lab):
     team = Team(fast_lab, migrate={"image": "migrator:1", "command": ["migrate"]})
     team.edit("migrate", restart="on-failure")
