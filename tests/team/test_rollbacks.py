@@ -10,8 +10,9 @@ from azure_swarm import operate
 from azure_swarm.operate import stacks
 from azure_swarm.providers.swarm.volumes import snapshots
 from tests import variations
-from tests.team import notes
-from tests.team.lab import WEB
+from tests.team import notes, one_source
+from tests.team.lab import FAST, WEB
+from tests.team.model import kills
 
 
 @pytest.fixture
@@ -581,3 +582,38 @@ def test_a_rollback_that_met_a_lock_works_when_it_is_repeated(ada, monkeypatch):
     ada.must("rollback --yes")
 
     assert ada.lab.running() == {"web": "v1"}
+
+
+def _kill_an_update_that_adds_a_service(team, run):
+    team.edit("mailer", build=".", deploy=FAST)
+    team.commit("v2")
+    with kills.Kill(lambda: "mailer" in team.lab.running()) as kill:
+        run()
+    assert kill.has_happened
+    team.ada.pulumi("cancel --yes -s dev")
+
+
+def test_a_killed_update_does_not_block_the_rollback_of_a_later_release(fast_lab):
+    team = one_source.Team(fast_lab)
+    team.release("v1")
+    _kill_an_update_that_adds_a_service(team, lambda: team.ada.pulumi(notes.PLAIN_UP))
+    for version in ("v2", "v3"):
+        team.commit(version)
+        assert team.ada.pulumi(notes.PLAIN_UP).code == 0
+
+    team.ada.must("rollback --yes")
+
+    assert team.serving() == {"v2"}
+
+
+def test_the_update_of_another_application_does_not_release_a_killed_one(fast_lab):
+    team = one_source.Team(fast_lab)
+    team.ada.write("blog.yaml", "services: {blog: {image: 'ghost:5'}}")
+    team.ada.set("dev", applications=["notes=../compose.yaml", "blog=../blog.yaml"])
+    team.release("v1")
+    _kill_an_update_that_adds_a_service(team, lambda: team.ada.run("up --yes"))
+
+    team.ada.must("up blog --yes")
+
+    (release,) = team.ada.must("releases --json").json
+    assert "notes_mailer" not in release["images"]

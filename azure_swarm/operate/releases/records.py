@@ -210,7 +210,9 @@ def _catch_up(stack: Stack, stored: record.Record, survey: surveys.Survey) -> No
     if not exported or not (changed or is_first) or is_rolling_back:
         return
 
-    if stored.failed or stored.unreleased or history.has_failed(stack):
+    # `up APPLICATION` can succeed while a killed update has left another application incomplete.
+    is_unfinished = stored.failed or stored.unreleased or stack.swarm.incomplete
+    if is_unfinished or history.has_failed(stack):
         # Only the outputs of `Cluster.export` still describe the last successful update.
         if stored.releases or "images" not in stack.outputs:
             return

@@ -107,8 +107,19 @@ def index_dependencies(export: Any) -> dict[str, set[str]]:
 
 def list_pending(whole_export: Any) -> list[str]:
     """List the services that an update was changing when it was killed."""
-    operations = whole_export["deployment"].get("pending_operations") or ()
-    entries = [operation["resource"] for operation in operations]
+    deployment = whole_export["deployment"]
+    created = {
+        entry["urn"]
+        for entry in deployment.get("resources") or ()
+        if not entry.get("pendingReplacement")
+    }
+    # Plain Pulumi keeps a pending creation even after a later update has created the service.
+    entries = [
+        operation["resource"]
+        for operation in deployment.get("pending_operations") or ()
+        if operation["type"] != "creating"
+        or operation["resource"]["urn"] not in created
+    ]
     return [entry["inputs"]["name"] for entry in entries if entry["type"] == SERVICE]
 
 
