@@ -617,3 +617,17 @@ def test_the_update_of_another_application_does_not_release_a_killed_one(fast_la
 
     (release,) = team.ada.must("releases --json").json
     assert "notes_mailer" not in release["images"]
+
+
+def test_up_removes_an_interrupted_service_whose_image_is_gone(fast_lab):
+    team = one_source.Team(fast_lab)
+    team.release("v1")
+    _kill_an_update_that_adds_a_service(team, lambda: team.ada.pulumi(notes.PLAIN_UP))
+    del team.services["mailer"]
+    team.edit("web")
+    assert team.ada.pulumi(notes.PLAIN_UP).code == 0
+    assert "mailer" in fast_lab.running()
+
+    team.ada.must("up --yes")
+
+    assert "mailer" not in fast_lab.running()

@@ -170,6 +170,7 @@ def mark_unconfirmed(
             outputs[_INPUTS] = state.make_secret(inputs)
         outputs[_UNCONFIRMED] = _CREATED
         created = {**resource, "id": resource_id, "outputs": outputs}
+        _drop_missing_references(created, known)
 
         if existing is None:
             resources.append(created)
@@ -188,6 +189,19 @@ def mark_unconfirmed(
     _keep_sent(resources)
     _add_managers(resources)
     return result
+
+
+def _drop_missing_references(resource: _Resource, known: Collection[str]) -> None:
+    """Remove the references of a pending creation to resources that are no longer in the state.
+
+    A later plain `pulumi up` may have deleted them, and Pulumi would refuse to import the state.
+    """
+    by_property = resource.get("propertyDependencies") or {}
+    for urns in (resource.get("dependencies"), *by_property.values()):
+        if urns:
+            urns[:] = [urn for urn in urns if urn in known]
+    if resource.get("parent") not in known:
+        resource.pop("parent", None)
 
 
 def _keep_sent(resources: list[_Resource]) -> None:
