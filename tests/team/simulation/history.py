@@ -27,6 +27,11 @@ class Release:
     def digests(self):
         return {version.digest for version in self.specs.values()}
 
+    @property
+    def has_rejected_job(self):
+        """True if a rollback had suspended a job for which it had no older image."""
+        return len({version.code for version in _select(self.specs, "notes")}) > 1
+
     def get_version(self, source):
         return _select(self.running, source)[0]
 
@@ -145,8 +150,13 @@ class Rollback:
     def may_hold(self, request):
         """False if a deployment has new code, or a new value for all restored values."""
         parts = [key for key in self.restored if key != "code"]
-        if self.restored["code"] != self.rejected["code"]:
+        if self.restored["code"] != self.rejected["code"] or not parts:
             parts.append("code")
+        if self.restores_values and self.rejected["code"].startswith("ghost:"):
+            # releases.md, "Roll back": a moved tag does not end a rollback that restored values.
+            tag = request["code"].partition("=")[0]
+            if self.rejected["code"].startswith(f"{tag}="):
+                request = request | {"code": self.rejected["code"]}
         return any(
             earlier["code"] == request["code"] and earlier[part] == request[part]
             for earlier in self.requests
@@ -188,15 +198,27 @@ class History:
         """The commits of the last successful full update, and of the failed ones after it."""
         self.released_alone = ""
         """The application, if `up APPLICATION` has made the newest release."""
+        self.was_killed = False
+        """Whether a deployment was killed since the last successful full update."""
+        self.interrupted_services = set()
+        """The services that killed updates have created."""
         self._tags = tags
+        self._is_rolling_back = False
+        self._last_targets = []
         self._before_newest = []
         self._requests = collections.defaultdict(list)
 
     @property
     def has_newer_service(self):
         """True if a rollback has left a service that the restored release does not have."""
+        if not self.good:
+            return False
         names = application.list_services(self.good.commit)
         return bool(self.good.running.keys() - set(names))
+
+    @property
+    def released_services(self):
+        return {name for release in self.releases.values() for name in release.specs}
 
     def keeps_images(self, command):
         """True if a deployment is to leave every service its image."""
@@ -264,14 +286,22 @@ class History:
         if part != "code" and part not in values:
             return {""}
         if part == "code" and self.keeps_images(command):
-            return self._list_kept(command.before, service)
+            kept = self._list_kept(command.before, service)
+            if command.is_recovery and service in self.good.specs:
+                # disasters.md, "All managers are lost": an unfinished update may not count.
+                kept.add(self.good.specs[service].code)
+            return kept
 
         allowed = {(request | values)[part]}
+        is_undone = self.has_unfinished_promotion and self.was_job_held
+        if is_undone and self.keeps_images(command) and service in self.good.running:
+            # releases.md, "Roll back": restored values stay until the promotion is repeated.
+            restored = getattr(self.good.running[service], part)
+            allowed |= {restored} if part in RESTORABLE else set()
         if command.is_recovery and service in command.before.running:
             # disasters.md, "All managers are lost": a failed service gets its working values.
-            working = command.before.running[service]
-            is_failed = application.is_faulty(str(values))
-            allowed |= {getattr(working, part)} if is_failed else set()
+            working = getattr(command.before.running[service], part)
+            allowed |= {working} if part in RESTORABLE else set()
         rollback = self.rollbacks.get(source)
         if rollback and part in rollback.restored:
             # An update that keeps the images deploys no fix, whatever code a failed one had.
@@ -308,7 +338,10 @@ class History:
     def list_targets(self, command):
         """List the releases that a rollback may restore."""
         number = command.find_number()
-        return [self.releases[number]] if number else self.undo_targets
+        if number:
+            return [self.releases[number]]
+        # releases.md, "Roll back": naming a database completes the rollback that left it out.
+        return self.undo_targets + (self._last_targets if command.names("db") else [])
 
     def find_only_undone(self, command):
         """Return the application to which a rollback has limited itself, if it may do so."""
@@ -393,6 +426,12 @@ class History:
 
     def _add_deployment(self, command):
         is_refused = command.code and not command.has_changed_services
+        self._is_rolling_back &= bool(is_refused)
+        if command.is_killed:
+            created = command.after.specs.keys() - command.before.specs.keys()
+            self.interrupted_services |= created
+        if command.is_killed or not (command.code or command.is_partial):
+            self.was_killed = command.is_killed
         if not command.is_partial:
             earlier = self.full_updates if command.code else []
             self.full_updates = [*earlier, command.commit]
@@ -457,25 +496,35 @@ class History:
                 before = self.good.running.get(service, before)
             if before != after:
                 self._reject(command, application.get_source(service), before, after)
+            elif before.digest != after.digest:
+                # releases.md, "Limits": two builds of the same code can differ.
+                self._may_reject(
+                    application.get_source(service), after.code, after.code
+                )
         self._reject_unreached(command)
         for target in self.list_targets(command):
+            self._reject_unreplaced(command, target)
             self.rejected_jobs |= {
                 service
                 for service in command.after.specs
                 if application.get_role(service) == "migrate"
                 and service not in application.list_services(target.commit)
             }
+        targets = self.list_targets(command)
+        is_resumed = self._is_rolling_back
+        self._is_rolling_back = command.is_killed
         if command.is_killed:
             for rollback in self.rollbacks.values():
                 rollback.is_certain = False
             # What runs is no release, and the next rollback finishes this one.
-            self.undo_targets = self.list_targets(command)
-        elif command.has_changed_services or command.code == 0:
-            commit = (self.list_targets(command) or [self.good])[0].commit
+            self.undo_targets = targets
+        elif command.has_changed_services or command.code == 0 or is_resumed:
+            commit = (targets or [self.good])[0].commit
             restored = dataclasses.replace(_make_release(command), commit=commit)
             if name := self.find_only_undone(command):
                 restored = _replace_application(self.good, restored, name)
             self.good = restored
+            self._last_targets = targets
             number = command.find_number()
             # Repeating a rollback goes no further, unless it has restored the newest release.
             is_newest = number == max(self.releases)
@@ -495,6 +544,24 @@ class History:
                 rollback.rejected.setdefault(part, getattr(before, part))
                 rollback.restored[part] = getattr(after, part)
 
+    def _reject_unreplaced(self, command, target):
+        """Reject code that only a job has, or whose services are renamed, and so stay."""
+        # releases.md, "Limits": the next update rolls them back if their source is rolled back.
+        restored = target.get_version("notes").code
+        job = command.before.migration
+        if job and job.version.code != restored:
+            self._may_reject("notes", job.version.code, restored)
+        shared = command.after.running.keys() & target.running.keys()
+        if "notes" not in map(application.get_source, shared):
+            for code in command.after.list_codes("notes") - {restored}:
+                self._may_reject("notes", code, restored)
+
+    def _may_reject(self, source, rejected, restored):
+        requests = list(self._requests[source])
+        rollback = Rollback({"code": rejected}, {"code": restored}, requests)
+        rollback.is_certain = False
+        self.rollbacks.setdefault(source, rollback)
+
     def _reject_unreached(self, command):
         """Reject the values of a failed update too, if it has not reached the web server."""
         rollback = self.rollbacks.get("notes")
@@ -504,8 +571,11 @@ class History:
             is_reached = command.before.specs[service].code == request["code"]
             if rollback and is_web and not is_reached:
                 for part in RESTORABLE:
-                    rollback.rejected.setdefault(part, request[part])
                     rollback.restored.setdefault(part, getattr(version, part))
+                    # releases.md, "Limits": under a new name, it gets the checkout's values.
+                    is_renamed = service != f"notes_{command.commit['web']}"
+                    rejected = getattr(version, part) if is_renamed else request[part]
+                    rollback.rejected.setdefault(part, rejected)
 
 
 def _make_release(command):

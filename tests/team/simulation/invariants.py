@@ -80,6 +80,8 @@ def _same_code_runs(command, history):
 def _only_proven_migration_runs(command, history):
     """A new swarm runs no migration that has never succeeded, or is older than the data."""
     last = command.before.migration
+    # releases.md, "Limits": a job that a rollback has named keeps running its older version.
+    is_named = "notes" in history.rollbacks and not history.was_job_suspended
     for task in command.started:
         if task.role != "migrate":
             continue
@@ -88,9 +90,11 @@ def _only_proven_migration_runs(command, history):
         proven = {released.code} if released else set()
         if last and last.state == "complete":
             proven.add(last.version.code)
+        # releases.md, "Limits": a job does not know what has run under another name.
+        is_same_job = last and last.service == task.service
         if task.version.code not in proven:
             yield f"{task} has never succeeded"
-        elif last and task.version.code != last.version.code:
+        elif is_same_job and task.version.code != last.version.code and not is_named:
             yield f"{task} ran after {last}"
 
 
@@ -118,11 +122,12 @@ def _mixture_is_no_release(command, history):
     """An update that keeps mixed versions reports them, and does not record a release."""
     codes = command.after.list_codes("notes")
     if len(codes) > 1:
-        if any(row["running"] for row in command.listed):
-            yield f"`releases` marks {sorted(codes)} as a release"
         # releases.md, "Limits": only the rollback names a newer service that it has left.
         is_left = codes <= {version.code for version in history.good.running.values()}
         is_left = is_left and history.has_newer_service
+        for row in command.listed:
+            if row["running"] and not (is_left and row["number"] in history.releases):
+                yield f"`releases` marks {sorted(codes)} as a release"
         if "mixed versions" not in " ".join(command.text.split()) and not is_left:
             yield f"the output does not report {sorted(codes)}"
 
@@ -223,11 +228,13 @@ def _route_follows_code(command, history):
         if history.keeps_images(command):
             codes |= command.before.list_codes(site)
         fits = set(map(application.get_port, codes)) == {command.commit[f"{site} port"]}
-        if not fits and _promotes_to_other_port(command, route, code):
+        if not fits and _promotes_to_other_port(command, history, route, code):
             continue
         is_released = (
             fits and not command.code and code in command.after.list_codes(site)
         )
+        # releases.md, "Limits": only a deployment finishes the port change of a killed update.
+        is_released &= not (history.was_killed and history.keeps_images(command))
         must_respond = is_released or command.before.list_served(site)
         if must_respond and not command.after.list_served(site):
             yield f"{route} does not reach {command.after.list_codes(site)}"
@@ -246,7 +253,11 @@ def _request_runs(command, history):
     """After a successful deployment, the swarm runs what was asked for."""
     after = command.after
     services = sorted(command.services)
-    if after.specs.keys() != command.services:
+    left = after.specs.keys() - command.services
+    if "pulumi" in command.words:
+        # releases.md, "Limits": plain Pulumi does not know what a killed update has created.
+        left -= history.interrupted_services
+    if left or command.services - after.specs.keys():
         yield f"expected {services}; got {list(after.specs)}"
     for service in services:
         if application.get_role(service) == "migrate":
@@ -278,7 +289,8 @@ def _access_is_declared(command, history):
         declared = application.get_access(command.commit, site)
         allowed = declared
         is_older = history.keeps_images(command) or history.find_promotion(command)
-        is_postponed = is_older or site in history.rollbacks or command.is_partial
+        is_rolled_back = site in map(application.get_owner, history.rollbacks)
+        is_postponed = is_older or is_rolled_back or command.is_partial
         if site in command.before.routes and is_postponed:
             # sites.md, "Routes and releases": older code keeps its protection, and
             # `up APPLICATION` does not apply postponed routes.
@@ -321,7 +333,7 @@ def _good_commit_deploys(command, history):
     ]
     job = command.after.migration
     is_blocked = command.has_locked_table and job and job.state == "failed"
-    if application.is_faulty(str(requested)) or is_blocked:
+    if application.is_faulty(str(requested)) or is_blocked or _needs_retry(command):
         return
     if not _may_refuse(command, history):
         yield "the command failed"
@@ -332,7 +344,7 @@ def _good_commit_deploys(command, history):
 def _previous_version_serves(command, _history):
     """After a failed update, each service that ran before still runs."""
     for service in filter(command.before.is_settled, command.before.running):
-        if not command.after.is_settled(service):
+        if not command.after.is_settled(service) and not _needs_retry(command):
             yield service
 
 
@@ -380,11 +392,17 @@ def _rollback_reports_truly(command, history):
     is_possible = all(
         services >= set(application.list_services(target.commit)) >= broken
         for target in history.list_targets(command)
+    ) and not any(
+        f"Service {name} no longer exists" in command.text
+        for name in history.released_services - services
     )
     is_changed = command.before.running != command.after.running
     if command.code and is_changed and is_possible and not command.has_locked_table:
         yield "the command failed"
     is_marked = any(row["running"] for row in command.listed)
+    # releases.md, "Roll back": the database of a failed update stays, and is in no release.
+    database = command.after.specs.get("notes_db")
+    is_marked |= database not in (None, history.good.specs["notes_db"])
     if command.code == 0 and command.find_number() and not is_marked:
         yield "no release is marked"
     for row in command.listed:
@@ -444,8 +462,14 @@ def _compare(command, history, service, version):
             yield f"{service}: expected the {part} {sorted(allowed)}; got {version}"
 
 
-def _promotes_to_other_port(command, route, code):
+def _promotes_to_other_port(command, history, route, code):
     # releases.md, "Limits": `promote` warns, and keeps only a port that is already in use.
+    if history.find_promotion(command) and not command.promoted:
+        # The same limit applies to the `up` that brings promoted code back after a lift.
+        return any(
+            task.service == route.service and command.is_new(task)
+            for task in command.started
+        )
     port = application.get_port(code)
     is_used = any(
         (old.service, old.port) == (route.service, port)
@@ -453,6 +477,12 @@ def _promotes_to_other_port(command, route, code):
     )
     is_warned = "Check that their ports" in command.text
     return command.promoted and is_warned and not is_used
+
+
+def _needs_retry(command):
+    # releases.md, "Limits": a config may be deleted before the removed service that used it.
+    removed = command.before.specs.keys() - command.after.specs.keys()
+    return any(f"following service: {name}" in command.text for name in removed)
 
 
 def _find_run(command, moment):
@@ -474,7 +504,12 @@ def _is_rejected(history, source, code):
 def _has_new_build(command, history, task, old):
     """True if a task has a reason to run another image of the same code."""
     if task.version.digest == old.digest:
-        return False
+        # releases.md, "Limits": a newer service leaves the repository of the borrowed image.
+        rollback = history.rollbacks.get(task.source)
+        return rollback and any(
+            task.service not in application.list_services(commit)
+            for commit in rollback.commits
+        )
     # releases.md, "Limits": a rollback and a promotion deploy the digests of their release.
     if command.rolls_back:
         targets = history.list_targets(command)
@@ -508,7 +543,9 @@ def _may_refuse(command, history):
     # production": a new service needs a build.
     services = command.services
     if history.keeps_images(command):
-        return bool(services - command.before.specs.keys())
+        # The state may lack a service that a killed update has created.
+        known = history.good if history.was_killed and history.good else command.before
+        return bool(services - (known.specs.keys() & command.before.specs.keys()))
     promotion = history.find_promotion(command)
     return promotion and services - set(application.list_services(promotion.commit))
 
@@ -537,7 +574,9 @@ def _may_refuse_promotion(command, history):
     for source, rollback in history.upstream.rollbacks.items():
         code = history.get_request(command, source)["code"]
         undone = {one["code"] for one in (rollback.rejected, *rollback.requests)}
-        if code in undone - {rollback.restored["code"]}:
+        undone -= {rollback.restored["code"]}
+        # A tag may have moved since, and `promote` does not look it up.
+        if code.partition("=")[0] in {one.partition("=")[0] for one in undone}:
             return True
         # releases.md, "Limits": another checkout may have the rejected values or job.
         is_other = any(command.commit != commit for commit in rollback.commits)
@@ -561,6 +600,7 @@ def _list_unrestored(command, release, name):
         is_exempt = service == "notes_db" and not command.names("db")
         # releases.md, "Limits": an earlier rollback may have left a newer service.
         is_exempt |= service not in application.list_services(release.commit)
+        is_exempt |= f"{service} was added later" in command.text
         if (
             service.startswith(name)
             and service in command.after.specs

@@ -13,6 +13,7 @@ _ADVICE = re.compile(
     r"(?:[Rr]un\s+'|\n> )azure-swarm ((?:up|promote|rollback)\b[^'\n]*)"
 )
 _DEPLOYED = re.compile(r"The deployed commit is (\w+)")
+_PROMOTING = re.compile(r"Promoting release (\d+)")
 _ADVICE_WORKS = "The advice after a failure leads to one complete release."
 _SIGNALS = 128
 _SECONDS_TO_NOTICE = 30
@@ -151,6 +152,9 @@ class Team:
             return False
         line = "promote --from test --yes"
         if number := self._find_release("test", event.age):
+            # releases.md, "Limits": such a release would run the job that it had suspended.
+            if self._histories["test"].releases[number].has_rejected_job:
+                return False
             line += f" --release {number}"
         self._deploy(dataclasses.replace(event, stack="prod"), line)
         return True
@@ -217,15 +221,17 @@ class Team:
                 self.fix(event)
             if line.startswith("promote") and not self._is_head_tested():
                 self._deploy(Event("up"), "up --yes")
+            # releases.md, "Limits": a rollback does not change a service that is newer.
+            was_partial = self._histories[event.stack].has_newer_service
             command = self._deploy(event, f"{line} --yes")
             codes = command.after.list_codes("notes")
-            is_partial = command.rolls_back and command.has_changed_services
+            is_partial = command.rolls_back and (
+                command.has_changed_services or was_partial
+            )
             if is_partial and command.code and (rest := _list_advice(command.text)):
                 # An invariant checks that this rollback could not have been complete.
                 lines = rest
-            elif command.code or (
-                len(codes) > 1 and not (command.rolls_back and lines)
-            ):
+            elif command.code or (len(codes) > 1 and (command.deploys or not lines)):
                 self._report(_ADVICE_WORKS, f"notes runs {sorted(codes)}", command)
         return True
 
@@ -290,6 +296,11 @@ class Team:
         self.story.append(f"{checkout.name}{behind}$ {' '.join(words)}")
         self._execute(event, checkout, command)
         self.story[-1] += f" -> {_describe(command)}"
+        if "promote" in words and command.has_changed_services and not command.promoted:
+            # If the other stack's last update has failed, its last release is promoted.
+            test = self._histories["test"]
+            named = _PROMOTING.search(command.text)
+            command.promoted = test.releases[int(named[1])] if named else test.good
 
         for stack, observed in commands.items():
             past = self._histories[stack]
