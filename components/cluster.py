@@ -12,7 +12,7 @@ import pulumi
 from azure_swarm import defaults, failures, sites, transformations
 from azure_swarm.arm import images
 from azure_swarm.boot import automation
-from azure_swarm.components import inputs, notes, options, part_options, validators
+from azure_swarm.components import inputs, options, part_options, validators
 from azure_swarm.components.azure import lock
 from azure_swarm.components.host import capacity, container_host, engine, plans, present
 from azure_swarm.components.network import ingress as load_balancers
@@ -26,29 +26,26 @@ from azure_swarm.components.swarm import (
     applications,
     compose_stack,
     disk_volumes,
-    exposure,
     failover,
-    forwarding,
     image_volumes,
     password_check,
     port_lists,
     promoted_images,
-    readiness,
-    release_record,
-    requirements,
-    running_applications,
     schedules,
     swarm_cluster,
+    update_start,
     volume_disk,
-    workloads,
 )
+from azure_swarm.components.swarm.scopes import full, requirements, single
 from azure_swarm.components.swarm.sites import built_in, prerequisites, route_changes
 from azure_swarm.compose import env_sources
-from azure_swarm.engine_api import ApiObject, Service, disk, homes
-from azure_swarm.releases import baselines, record, requests
+from azure_swarm.engine_api import ApiObject, disk, homes
+from azure_swarm.releases import requests, updates
 
 _URLS = {80: "http://{address}", 443: "https://{address}"}
 _LONGEST_NAME = 20
+# In `Cluster`, an attribute hides the name of the module.
+_Applications = applications.Applications
 
 
 class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
@@ -237,7 +234,6 @@ class Cluster(pulumi.ComponentResource):
         self._prefix = f"{name}-" if name else ""
         self._disk_name = f"{self._prefix}volumes"
         self._swarm_name = f"{self._prefix}swarm"
-        self._request = requests.read()
         self._args = args
         self._opts = part_options.make(name, args.get("tags", {}), opts)
         self._network_options = args.get("network_options", options.NetworkOptions())
@@ -264,50 +260,16 @@ class Cluster(pulumi.ComponentResource):
             args.get("allow_data_loss", ()),
         )
         _ = self._host_options.cloud_config  # Reads and checks the user's file.
-        self._baseline = requirements.find_baseline(self._swarm_name, args)
-        if requirements.has_same_hosts(self._swarm_name, args):
+        self._update = self._begin_update()
+        self._scope = _choose_scope(self._prefix, args, self._update)
+        if requirements.has_same_hosts(self._update, args):
             names = [host.name for host in self._plan]
             present.note_unchanged([*names, f"{self._prefix}registry"])
-        paths = self._choose_applications()
-        self._applications = applications.read(
-            paths,
-            self._plan,
-            self._host_options,
-            allow_outside=args.get("allow_outside", False),
-            variables=args.get("variables"),
-            secrets=args.get("secrets"),
-            site_options=self._site_options,
-            swarm=self._swarm_name,
-            disk_name=self._disk_name,
-            env_files=args.get("env_files"),
-            defaults_version=self._defaults.version,
-            registries=image_volumes.Access(
-                args.get("registry_accounts", {}),
-                args.get("registry_authorities", {}),
-                provider=part_options.find_swarm_provider(self._opts),
-            ),
-        )
+        self._applications = self._read_applications()
         self._plan = list(self._applications.plan)
-        if args.get("require_digests"):
-            self._applications.refuse_tags()
-        self._applications.check_fit(self._network_options)
-        models = {key: self._applications.models[key] for key in paths}
+        models = {key: self._applications.models[key] for key in self._scope.paths}
         order = compose_stack.order_stacks(models)
-        if self._baseline is None:
-            digests = args.get("image_digests", {})
-            self._applications.refuse_unknown_digests(digests, self._prefix)
-            self._forwarding = self._plan_forwarding()
-            self._readiness = readiness.make_plan(
-                self._applications.models,
-                self._forwarding.tcp_ports,
-                f"{self._prefix}edge-lb",
-                self._defaults,
-            )
-        else:
-            self._check_requirements(self._baseline)
-            self._forwarding = self._keep_forwarding(self._baseline)
-            self._readiness = readiness.Plan()
-            self._warn_of_kept_databases(self._baseline)
+        self._forwarding, self._readiness = self._scope.plan_ports(self._applications)
         self._automation = self._plan_automation()
 
         parent = opts.parent if opts else None
@@ -331,17 +293,13 @@ class Cluster(pulumi.ComponentResource):
         self.applications = self._create_applications(order)
         if self.sites is not None:
             self.applications[sites.APPLICATION] = self._create_proxies(self.sites)
-        if self._baseline is not None:
-            self.applications |= self._keep_applications(self._baseline)
+        self.applications |= self._scope.declare_skipped(self.swarm, self._opts)
         new_paths = self._add_ready_paths()
 
         capacity.warn_of_refusals(self.network.place, declared)
-        if self._baseline is None:
-            update = self.swarm.update
-            update.baseline = requirements.make_baseline(
-                args, self._applications, self._forwarding
-            )
-            update.resources = list(declared)
+        self._scope.note_baseline(
+            self.swarm, self._applications, self._forwarding, declared
+        )
         self._create_lock(declared, order, new_paths)
         # Pulumi replaces a dependency on a component with dependencies on these resources.
         self._childResources.update(declared)
@@ -408,28 +366,18 @@ class Cluster(pulumi.ComponentResource):
                 path = image.apply(lambda reference: reference.partition("/")[2])
                 images[service] = pulumi.Output.concat(server, "/", path)
 
-        urls = self.urls
         served = self.sites.served if self.sites else []
-        if self._baseline is not None:
-            # After a failed release, the services' state differs from these outputs.
-            previous = running_applications.read_stack_outputs()
-            released = {name: stacks[name] for name in self._choose_applications()}
-            stacks = previous.get("stacks", stacks) | released
-            urls = previous.get("ingress", urls)
-            served = previous.get("sites", [])
-            for service, image in previous.get("images", {}).items():
-                if (
-                    record.get_application(service.removeprefix(self._prefix))
-                    not in released
-                ):
-                    images[service] = image
+        described = {
+            "ingress": self.urls,
+            "sites": served,
+            "stacks": stacks,
+            "images": images,
+        }
 
         pulumi.export("nodes", members)
         pulumi.export("registry", self.registry.server)
-        pulumi.export("ingress", urls)
-        pulumi.export("sites", served)
-        pulumi.export("stacks", stacks)
-        pulumi.export("images", images)
+        for key, value in self._scope.complete_outputs(described).items():
+            pulumi.export(key, value)
         pulumi.export("registryLogin", pulumi.Output.secret(login))
         pulumi.export("operatorKey", pulumi.Output.secret(access.operator_private_key))
         pulumi.export("unlockKey", pulumi.Output.secret(self.swarm.swarm.unlock_key))
@@ -453,73 +401,42 @@ class Cluster(pulumi.ComponentResource):
             self._applications.on_disk or present.find_disk_gib(self._disk_name)
         )
 
-    def _choose_applications(self) -> dict[str, str | Sequence[str]]:
-        """Return the compose files of the applications that this update deploys."""
-        return {
-            name: paths
-            for name, paths in self._args.get("applications", {}).items()
-            if not self._request.skips(self._swarm_name, name)
-        }
-
-    def _check_requirements(self, baseline: baselines.Baseline) -> None:
-        if self._request.covers(self._swarm_name):
-            name = self._request.application
-            requirements.check_application(baseline, self._applications, name)
-
-    def _keep_forwarding(self, baseline: baselines.Baseline) -> forwarding.Forwarding:
-        """Describe the deployed load balancer, which `up APPLICATION` does not update."""
-        held = present.list_held_udp_ports(f"{self._prefix}net", (), ())
-        return forwarding.Forwarding(
-            pool=[host.name for host in self._plan],
-            tcp_ports=baseline.tcp_ports,
-            udp_ports=baseline.udp_ports,
-            udp_probes={},
-            notes=(),
-            warnings=(),
-            held_udp_ports=sorted(held),
-            is_restricted=bool(self._network_options.client_networks),
+    def _begin_update(self) -> updates.Update:
+        """Read the request and the release record, once for all components of the cluster."""
+        update = promoted_images.apply_settings(
+            update_start.begin(self._swarm_name, requests.read()),
+            self._args.get("images_from"),
+            self._args.get("image_digests", {}),
         )
+        ports = route_changes.index_recorded_ports(f"{self._prefix}sites")
+        return dataclasses.replace(update, routed_ports=ports)
 
-    def _warn_of_kept_databases(self, baseline: baselines.Baseline) -> None:
-        """Warn of public databases in the previous state, during `up APPLICATION`."""
-        kept: list[Service] = []
-        for name in sorted(set(map(record.get_application, baseline.services))):
-            kept += running_applications.index_services(self._prefix + name).values()
-        before = port_lists.read_list(baseline.tcp_ports)
-        ports = self._public_ports
-        exposed = exposure.Exposure({}, self._forwarding, ports, before, kept)
-        for warning in exposed.list_dangers():
-            pulumi.warn(warning)
-
-    def _plan_forwarding(self) -> forwarding.Forwarding:
-        """Decide which ports the load balancer forwards, and log notes and warnings about them."""
-        models = self._applications.models
-        before = present.list_forwarded_ports(f"{self._prefix}edge-lb")
-        entries = list(self._public_ports)
-        if self._site_options.sites:
-            entries += port_lists.OF_SITES
-            recorded = release_record.read_record(self._swarm_name).services
-            declared = [spec["Name"] for spec in self.specs]
-            exposure.refuse_closed_site_ports([*recorded, *declared], before)
-        if routes := self._applications.routes:
-            network = self._network_options
-            exposure.refuse_public_authority(routes, self._site_options, network)
-        planned = forwarding.make_forwarding(
-            models,
-            disk_volumes.label_host(self._plan),
-            [number for protocol, number in before if protocol == "tcp"],
-            entries,
-            present.list_held_udp_ports(f"{self._prefix}net", self.specs, before),
-            is_restricted=bool(self._network_options.client_networks),
+    def _read_applications(self) -> _Applications:
+        """Read the compose files, and refuse services that the planned hosts cannot run."""
+        args = self._args
+        parsed = applications.read(
+            self._scope.paths,
+            self._plan,
+            self._host_options,
+            self._update,
+            allow_outside=args.get("allow_outside", False),
+            variables=args.get("variables"),
+            secrets=args.get("secrets"),
+            site_options=self._site_options,
+            disk_name=self._disk_name,
+            env_files=args.get("env_files"),
+            defaults_version=self._defaults.version,
+            registries=image_volumes.Access(
+                args.get("registry_accounts", {}),
+                args.get("registry_authorities", {}),
+                provider=part_options.find_swarm_provider(self._opts),
+                pull=self._update.request.pull,
+            ),
         )
-        planned = readiness.postpone_udp_probes(planned, f"{self._prefix}edge-lb")
-
-        exposed = exposure.Exposure(models, planned, entries, before)
-        for note in (*planned.notes, *exposed.list_notes()):
-            notes.report_once(note)
-        for warning in (*planned.warnings, *exposed.list_warnings()):
-            pulumi.warn(warning)
-        return planned
+        if args.get("require_digests"):
+            parsed.refuse_tags()
+        parsed.check_fit(self._network_options)
+        return parsed
 
     def _plan_automation(self) -> bool:
         """Return whether any service needs scheduled starts or autoscaling.
@@ -644,8 +561,7 @@ class Cluster(pulumi.ComponentResource):
                 args["availability_set"] = sets[host.role]
             name = host.name.removeprefix(self._prefix)
             hosts[name] = container_host.ContainerHost(host.name, args, self._opts)
-        if self._baseline is not None:
-            requirements.check_hosts(host.host_name for host in hosts.values())
+        self._scope.check_hosts([host.host_name for host in hosts.values()])
         return hosts
 
     def _create_registry(self) -> container_image.Registry:
@@ -680,9 +596,7 @@ class Cluster(pulumi.ComponentResource):
         hosts = list(zip(self._plan, self.hosts.values(), strict=True))
         labels = {host.host_name: plan.labels for plan, host in hosts if plan.labels}
         authorities = self._args.get("registry_authorities", {})
-        copies = bool(self._args.get("images_from") or self._args.get("image_digests"))
         models = self._applications.models
-        update = applications.read_update(self._swarm_name)
         args: swarm_cluster.SwarmClusterArgs = {
             **inputs.select(swarm_cluster.SwarmInputs, self._args),  # type: ignore[typeddict-item]
             "managers": [host for plan, host in hosts if plan.role == "manager"],
@@ -695,8 +609,7 @@ class Cluster(pulumi.ComponentResource):
             "subnet_size": self._network_options.swarm_subnet_size,
             "data_path_port": self._network_options.data_path_port,
             "applications": list(models.values()),
-            "prepared": True,
-            "mounts": workloads.collect_mounts(models, update, copies_images=copies),
+            "update": self._update,
         }
         if storage_host := self._find_storage_host():
             args["storage_host"] = storage_host
@@ -736,7 +649,7 @@ class Cluster(pulumi.ComponentResource):
         name = f"{self._prefix}sites"
         if routes := self._applications.routes:
             self._applications.keep_reachable(route_changes.list_leaving(name, routes))
-        if routes is None or self.ingress is None or self._baseline:
+        if routes is None or self.ingress is None or not self._scope.changes_routes:
             return None
         args: prerequisites.SitesArgs = {
             "cluster": self.swarm,
@@ -752,7 +665,7 @@ class Cluster(pulumi.ComponentResource):
         order: Mapping[str, Sequence[str]],
     ) -> dict[str, compose_stack.ComposeStack]:
         source, digests = promoted_images.choose(
-            self.swarm.update,
+            self._update,
             self._args.get("images_from"),
             self._args.get("image_digests", {}),
         )
@@ -771,30 +684,12 @@ class Cluster(pulumi.ComponentResource):
                 "secrets": secrets,
                 "external_from": [stacks[other] for other in used],
                 "networks": self.sites.networks if self.sites else {},
-                # Pulumi must see the data disk before it keeps the skipped services on it.
-                "after": [self.disk] if self._baseline and self.disk else [],
+                "after": self._scope.list_before_services(self.disk),
                 "image_digests": digests,
                 "passwords": self._passwords,
             }
             if source is not None:
                 args["images_from"] = source
-            stacks[application] = compose_stack.ComposeStack(name, args, self._opts)
-        return stacks
-
-    def _keep_applications(
-        self, baseline: baselines.Baseline
-    ) -> dict[str, compose_stack.ComposeStack]:
-        """Declare empty components for the applications that `up APPLICATION` skips."""
-        deployed = set(map(record.get_application, baseline.services))
-        if self._site_options.sites:
-            deployed.add(sites.APPLICATION)
-        stacks = {}
-        for application in sorted(deployed - self.applications.keys()):
-            args: compose_stack.ComposeStackArgs = {
-                "cluster": self.swarm,
-                "model": running_applications.make_empty_model(application),
-            }
-            name = f"{self._prefix}{application}"
             stacks[application] = compose_stack.ComposeStack(name, args, self._opts)
         return stacks
 
@@ -823,19 +718,17 @@ class Cluster(pulumi.ComponentResource):
         for name, stack in self.applications.items():
             if name not in order or order[name]:
                 dependents += stack.services.values()
-        after = pulumi.ResourceOptions(depends_on=dependents)
         declared = list(declared)
-        if self._baseline is not None:
-            succeeded = self.swarm.update.stop_after_failure(declared)
-            after.depends_on = pulumi.Output.from_input(succeeded)
+        after = self._scope.list_before_lock(self.swarm, declared, dependents)
         cluster_lock = lock.StackLock(
             f"{self._prefix}cluster-lock",
             self.swarm.record.as_dependency.apply(lambda entry: [*declared, entry]),
-            pulumi.ResourceOptions.merge(self._opts, after),
+            pulumi.ResourceOptions.merge(
+                self._opts, pulumi.ResourceOptions(depends_on=after)
+            ),
             protect=self._protect and self._args.get("stack_lock", True),
         )
-        if self._baseline is not None:
-            running_applications.register_serially_after(cluster_lock)
+        self._scope.finish(cluster_lock)
 
     def _create_proxies(self, parts: prerequisites.Sites) -> compose_stack.ComposeStack:
         """Create the `sites` application, which runs the reverse proxies.
@@ -861,3 +754,10 @@ class Cluster(pulumi.ComponentResource):
         }
         name = f"{self._prefix}{sites.APPLICATION}"
         return compose_stack.ComposeStack(name, args, self._opts)
+
+
+def _choose_scope(
+    prefix: str, args: ClusterArgs, update: updates.Update
+) -> full.FullUpdate:
+    scope = single.ApplicationUpdate if update.request.application else full.FullUpdate
+    return scope(prefix, args, update)

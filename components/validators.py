@@ -9,7 +9,6 @@ import dataclasses
 import datetime
 import ipaddress
 import itertools
-import pathlib
 import re
 import shlex
 import ssl
@@ -19,7 +18,6 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 import yaml
 
 from azure_swarm import boot, compose, hints
-from azure_swarm.releases import requests
 
 Rule = Callable[[object], str | None]
 
@@ -269,17 +267,12 @@ application_name = matches(
 
 
 def application(text: str) -> str | None:
-    """Require `name=path`, with a valid application name and an existing compose file."""
-    match = _APPLICATION.fullmatch(text)
-    if match is None:
+    """Require `name=path`, with a valid application name."""
+    if not _APPLICATION.fullmatch(text):
         return (
             "name=compose file, such as 'shop=../compose.yaml', "
             "with a name of lowercase letters, digits and '-'"
         )
-    # `up APPLICATION` does not need the checkouts of the other applications.
-    is_read = requests.read().application in ("", match[1])
-    if is_read and not pathlib.Path(match[2]).is_file():
-        return "the path of a compose file that exists"
     return None
 
 

@@ -20,6 +20,7 @@ from azure_swarm.components.azure import backups, budget, key_vault, logs, outag
 from azure_swarm.components.network import region
 from azure_swarm.components.package import component
 from azure_swarm.compose import scalars
+from azure_swarm.releases import requests
 
 # No valid value is this long. YAML aliases can expand a few lines into a value of gigabytes.
 _LONGEST_VALUE = 65_536
@@ -75,6 +76,14 @@ class StackOptions(cluster_settings.CommonOptions):
         """The path or paths of each application's compose files, by application name."""
         files = pulumi_files.group_applications(self.applications)
         return {name: paths if paths[1:] else paths[0] for name, paths in files.items()}
+
+    def list_missing_files(self, only: str) -> Iterator[inputs.Conflict]:
+        """Report the compose files that do not exist, of one application or of all."""
+        for index, entry in enumerate(self.applications):
+            name, _, path = entry.partition("=")
+            if only in ("", name) and not pathlib.Path(path).is_file():
+                expected = "the path of a compose file that exists"
+                yield inputs.Conflict(f"applications[{index}]", expected, entry)
 
     def list_conflicts(self) -> Iterator[inputs.Conflict]:
         """Report duplicate compose files, and an invalid `images_from` or registry server."""
@@ -174,14 +183,18 @@ def load() -> Settings:
     """Read the selected stack's settings, or raise a `SettingError` listing the invalid values."""
     config = pulumi.Config()
     keys = pulumi.runtime.config.CONFIG.get()
-    return read(config, list_unknown_keys(config.name, keys))
+    return read(
+        config, list_unknown_keys(config.name, keys), requests.read().application
+    )
 
 
-def read(config: pulumi.Config, conflicts: Iterable[inputs.Conflict] = ()) -> Settings:
+def read(
+    config: pulumi.Config, conflicts: Iterable[inputs.Conflict] = (), only: str = ""
+) -> Settings:
     """Read and validate the settings in a Pulumi config.
 
     Raise a `SettingError` if a setting is invalid, or if the caller passes in `conflicts` that
-    it found earlier.
+    it found earlier. If `only` names an application, the others' compose files may be missing.
     """
     groups = {}
     found = list(conflicts)
@@ -201,6 +214,8 @@ def read(config: pulumi.Config, conflicts: Iterable[inputs.Conflict] = ()) -> Se
             groups[name] = kind(**values)
         except inputs.InputError as error:
             found += error.conflicts
+    if "stack" in groups:
+        found += groups["stack"].list_missing_files(only)
     if found:
         raise SettingError(found)
 

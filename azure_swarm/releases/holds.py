@@ -7,55 +7,37 @@ import collections
 import dataclasses
 from collections.abc import Collection, Mapping, Sequence
 
-from azure_swarm.engine_api import Service, automation, databases, one_off_jobs, routing
-from azure_swarm.releases import record, versions
+from azure_swarm.engine_api import automation, databases, one_off_jobs, routing
+from azure_swarm.releases import record, updates, versions
+from azure_swarm.releases.plans import Candidate
 
 Holds = dict[str, record.Hold]
 
 
-@dataclasses.dataclass(frozen=True)
-class Candidate:
-    """A service as the compose files or a promotion declare it, before any rollback applies."""
-
-    name: str
-    version: versions.Version
-    """Its source is empty if this update does not choose the image."""
-    group: str
-    """Equal for services with the same build inputs or image tag."""
-    spec: Service
-    is_built: bool
-    was_promoted: bool = False
-    """Whether its image comes from an earlier promotion, whatever code the checkout has."""
-
-
-def decide(
-    stored: record.Record, candidates: Sequence[Candidate], *, keeps_images: bool
-) -> Holds:
+def decide(update: updates.Update, candidates: Collection[Candidate]) -> Holds:
     """Return the holds of one application's services in this update.
 
     An update that keeps the running images deploys no fix, so it ends no hold.
     """
+    stored = update.record
     groups = collections.defaultdict(list)
     for candidate in candidates:
         groups[candidate.group].append(candidate)
 
     declared = {candidate.name for candidate in candidates}
-    decided = [
-        _decide_group(stored, group, declared, keeps_images)
-        for group in groups.values()
-    ]
+    decided = [_decide_group(update, group, declared) for group in groups.values()]
     held = {name: hold for holds in decided for name, hold in holds.items()}
     has_fix = bool(declared.intersection(stored.holds) - held.keys())
     has_only_jobs = all(hold.is_suspended for hold in held.values())
-    if not keeps_images and (has_fix or has_only_jobs):
-        for holds in filter(is_incidental, decided):
+    if not update.keeps_images and (has_fix or has_only_jobs):
+        for holds in filter(ends_with_any_fix, decided):
             for name, hold in holds.items():
                 if not _is_held_elsewhere(stored, name, hold):
                     del held[name]
     return held
 
 
-def is_incidental(group: Mapping[str, record.Hold]) -> bool:
+def ends_with_any_fix(group: Mapping[str, record.Hold]) -> bool:
     """True if a source's holds end with the first fix in its application.
 
     That is so for jobs, which the fixed code may need, and for a mere rebuild of the same code.
@@ -87,27 +69,16 @@ def list_lifted(stored: record.Record, names: Collection[str]) -> list[str]:
     return sorted(lifted)
 
 
-def allow_retry(stored: record.Record) -> None:
-    """Stop rejecting the versions that were rolled back only because their promotion failed."""
-    for name, hold in list(stored.holds.items()):
-        rejected = [version for version in hold.rejected if not version.is_retriable]
-        stored.holds[name] = dataclasses.replace(hold, rejected=rejected)
-        if not rejected:
-            del stored.holds[name]
-
-
 def _decide_group(
-    stored: record.Record,
-    group: Sequence[Candidate],
-    declared: Collection[str],
-    keeps_images: bool,
+    update: updates.Update, group: Sequence[Candidate], declared: Collection[str]
 ) -> Holds:
     """Return the holds of the services that have one source."""
+    stored = update.record
     held = {}
     is_fixed = False
     for member in group:
         hold = stored.holds.get(member.name)
-        if hold and (keeps_images or _is_rejected(hold, member)):
+        if hold and (update.keeps_images or _is_rejected(update, hold, member)):
             held[member.name] = hold
         elif hold and hold.applies_to(versions.Version("", member.version.source)):
             is_fixed |= hold.replaces_image
@@ -123,10 +94,10 @@ def _decide_group(
     return held
 
 
-def _is_rejected(hold: record.Hold, member: Candidate) -> bool:
+def _is_rejected(update: updates.Update, hold: record.Hold, member: Candidate) -> bool:
     """True if a service asks for a version that its hold rejects."""
     source = member.version.source
-    if member.was_promoted and not hold.target.has_source(source):
+    if update.was_promoted and member.is_built and not hold.target.has_source(source):
         # An edited value may belong to a fix or revert whose code is not promoted yet.
         return hold.rejects(source)
     return hold.applies_to(member.version)
@@ -266,7 +237,7 @@ def _is_held_elsewhere(stored: record.Record, name: str, hold: record.Hold) -> b
     """True if another application has rolled back the code that a service's hold rejects."""
     own = record.select(stored.holds, record.get_application(name))
     return any(
-        other.rejects(hold.rejected[0].source) and not is_incidental({key: other})
+        other.rejects(hold.rejected[0].source) and not ends_with_any_fix({key: other})
         for key, other in stored.holds.items()
         if key not in own
     )

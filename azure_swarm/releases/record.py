@@ -1,5 +1,6 @@
 """The record of what a cluster should run: its releases, rollbacks and promotion."""
 
+import copy
 import dataclasses
 import pathlib
 from collections.abc import Collection, Mapping, Sequence
@@ -206,6 +207,10 @@ class Record:
         """The number of the newest release; 0 if there is no release."""
         return self.releases[-1].number if self.releases else 0
 
+    def copy(self) -> "Record":
+        """Return a record whose changes do not affect this one."""
+        return Record(**{key: copy.copy(value) for key, value in vars(self).items()})
+
     def find(self, number: int) -> Release | None:
         """Return the release with a number."""
         return next((one for one in self.releases if one.number == number), None)
@@ -388,6 +393,16 @@ class Record:
         self.failed = [name for name in self.failed if name not in failed]
         for name in select(self.unreleased, application):
             del self.unreleased[name]
+
+    def allow_retry(self) -> None:
+        """Stop rejecting the versions that were rolled back only because their promotion failed."""
+        for name, hold in list(self.holds.items()):
+            rejected = [
+                version for version in hold.rejected if not version.is_retriable
+            ]
+            self.holds[name] = dataclasses.replace(hold, rejected=rejected)
+            if not rejected:
+                del self.holds[name]
 
     def roll_back(
         self,

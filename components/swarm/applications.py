@@ -17,7 +17,6 @@ from azure_swarm.components.swarm import (
     env_values,
     image_volumes,
     log_retention,
-    release_record,
     rollout_speed,
     schedules,
     secret_values,
@@ -30,7 +29,7 @@ from azure_swarm.components.swarm import (
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import env_sources, stand_ins
 from azure_swarm.engine_api import Service, routing
-from azure_swarm.releases import requests, versions
+from azure_swarm.releases import updates, versions
 
 _LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
 
@@ -99,12 +98,12 @@ def read(
     paths: Mapping[str, str | Sequence[str]],
     plan: Sequence[plans.HostPlan],
     hosts: options.HostOptions,
+    update: updates.Update,
     *,
     allow_outside: bool,
     variables: secret_values.Variables | None = None,
     secrets: Mapping[str, pulumi.Input[str]] | None = None,
-    site_options: built_in.SiteOptions | None = None,
-    swarm: str = "swarm",
+    site_options: built_in.SiteOptions,
     disk_name: str = "volumes",
     env_files: Mapping[str, str] | None = None,
     defaults_version: int = defaults.OLDEST,
@@ -113,6 +112,7 @@ def read(
     """Read each application's compose file and convert it to specs for the planned hosts."""
     stored = env_sources.StoredFiles(env_files)
     rules = defaults.Defaults(defaults_version)
+    is_alone = bool(update.request.application)
 
     def read_with(invented: Mapping[str, str]) -> Applications:
         environment = secret_values.make_environment({**invented, **(variables or {})})
@@ -130,21 +130,22 @@ def read(
             env_values.report_unread(project)
             projects.append(project)
 
+        routes = _make_routes(projects, site_options, is_alone=is_alone)
         applications = _convert(
-            projects, plan, hosts, site_options, disk_name, registries
+            projects, plan, hosts, routes, site_options, disk_name, registries
         )
         own = {name: applications.models[name] for name in paths}
         labelled = disk_volumes.label_host(applications.plan)
         for warning in update_order.apply_consents(own, labelled):
             pulumi.warn(warning)
         engine = images.find_engine(hosts.host_image, hosts.docker_version)
-        apply_defaults(rules, projects, own, labelled, engine, read_update(swarm))
+        apply_defaults(rules, projects, own, labelled, engine, update)
         if rules.keeps_container_logs:
             log_retention.keep_logs(applications.models, hosts.cloud_config)
         if env_values.is_deploying_to_azure():
             for warning in untracked_files.check(projects, rules):
                 pulumi.warn(warning)
-        if requests.read().application:
+        if is_alone:
             # The applications that were not read may use the other secrets and variables.
             return applications
         _warn_of_unused(secrets or {}, projects)
@@ -166,7 +167,7 @@ def apply_defaults(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
     engine: int | None,
-    update: release_record.Update,
+    update: updates.Update,
 ) -> None:
     """Set the update orders and health checks that `defaultsVersion` selects.
 
@@ -183,28 +184,20 @@ def apply_defaults(
         start_periods.warn_of_restarts(extended, update.record)
 
 
-def read_update(swarm: str) -> release_record.Update:
-    """Return a swarm's release record and the options of this run, without any warning."""
-    return release_record.Update(release_record.read_record(swarm), requests.read())
-
-
 def _convert(
     projects: list[compose.Project],
     plan: Sequence[plans.HostPlan],
     hosts: options.HostOptions,
-    site_options: built_in.SiteOptions | None,
+    routes: sites.Routes | None,
+    site_options: built_in.SiteOptions,
     disk_name: str,
     registries: image_volumes.Access | None,
 ) -> Applications:
-    """Convert loaded compose projects to swarm specs, and plan proxy routes and the data disk."""
+    """Convert loaded compose projects to swarm specs, and plan the proxies and the data disk."""
     engine = images.find_engine(hosts.host_image, hosts.docker_version)
-    routes = None
     files = {}
-    if site_options and site_options.sites:
-        routes = _make_routes(projects, site_options)
+    if routes is not None:
         files[sites.APPLICATION] = built_in.read(routes, site_options)
-    elif not requests.read().application:
-        sites.warn_of_missing_proxy(projects)
 
     has_cronjob = schedules.has_cronjob(projects)
     for project in projects:
@@ -226,12 +219,20 @@ def _convert(
 
 
 def _make_routes(
-    projects: list[compose.Project], site_options: built_in.SiteOptions
-) -> sites.Routes:
+    projects: list[compose.Project],
+    site_options: built_in.SiteOptions,
+    *,
+    is_alone: bool,
+) -> sites.Routes | None:
+    """Return the routes of the projects' labels, or None without the option `sites`."""
+    if not site_options.sites:
+        if not is_alone:
+            sites.warn_of_missing_proxy(projects)
+        return None
     try:
         return built_in.make_routes(projects, site_options)
     except inputs.ComponentError as error:
-        if not requests.read().application:
+        if not is_alone:
             raise
         raise inputs.ComponentError(
             f"{error} Only this application's labels were read. If they refer to another "

@@ -2,7 +2,6 @@
 
 import copy
 import dataclasses
-import functools
 import graphlib
 import itertools
 import pathlib
@@ -16,9 +15,9 @@ from azure_swarm.components import inputs, notes, validators
 from azure_swarm.components.host import present
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import (
+    declarations,
     disk_volumes,
     env_values,
-    held_services,
     hidden_code,
     hostnames,
     image_volumes,
@@ -26,13 +25,14 @@ from azure_swarm.components.swarm import (
     missing_outputs,
     notices,
     password_check,
-    release_record,
     running_applications,
     schedules,
     secret_values,
     service_images,
+    service_plans,
     storage,
     swarm_cluster,
+    update_start,
     upgrades,
     volume_names,
     worker_watch,
@@ -41,7 +41,7 @@ from azure_swarm.compose import data_folders, env_sources
 from azure_swarm.engine_api import ApiObject, Service, comparison, disk, one_off_jobs
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
-from azure_swarm.releases import record, versions
+from azure_swarm.releases import record, requests, versions
 from azure_swarm.releases import storage as record_storage
 
 
@@ -162,7 +162,8 @@ def read_compose_files(
         stored=env_sources.StoredFiles(env_files),
     )
     project.has_cronjob = True
-    read = convert_project(project, engine, image_volumes.Access(provider=provider))
+    access = image_volumes.Access(provider=provider, pull=requests.read().pull)
+    read = convert_project(project, engine, access)
     read.model.warnings.extend(schedules.list_unstarted(project, read.model))
     return read
 
@@ -376,114 +377,146 @@ class ComposeStack(pulumi.ComponentResource):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         args = inputs.normalize(f"ComposeStack '{name}'", ComposeStackArgs, args)
-        with inputs.Checks(f"ComposeStack '{name}'") as checks:
-            checks.check(ComposeStackArgs, args)
-            model = args["model"]
-            if model.builds and "registry" not in args:
-                built = sorted(model.builds)
-                expected = f"given, since the program builds the images of {built}"
-                checks.require("registry", None, expected)
-            if args.get("mirrored_images") and "registry" not in args:
-                expected = "given, because mirrored images are copied to it"
-                checks.require("registry", None, expected)
-            given = args.get("secrets", {})
-            if unknown := sorted(given.keys() - model.secrets.keys()):
-                expected = f"among the file's secrets {sorted(model.secrets)}"
-                checks.require("secrets", unknown, expected)
-
-        _refuse_unedited(name, model, args["cluster"])
-        model = _use_data_disk(name, model, args["cluster"])
-        args = {**args, "model": model}
+        _check(name, args)
+        model = _use_data_disk(name, args["model"], args["cluster"])
         facts = {"serviceNames": sorted(model.services)}
         super().__init__("azure-swarm:components:ComposeStack", name, facts, opts)
         self._name = name
-        self._args = args
+        self._args: ComposeStackArgs = {**args, "model": model}
+        self._model = model
         self._cluster = args["cluster"]
-        update = self._cluster.update
-        if update.request.skips(self._cluster.pulumi_resource_name, model.name):
+        self.services = {}
+        self.images = {}
+        self.built_images = {}
+        self.ids = {}
+        self.object_names = {}
+        if self._cluster.update.request.skips(
+            self._cluster.pulumi_resource_name, model.name
+        ):
             self._describe_running()
-            return
+        else:
+            self._deploy()
 
+    def _deploy(self) -> None:
+        """Plan the services, and then declare the swarm objects that the plans need."""
+        model = self._model
+        cluster = self._cluster
         for key, spec in model.services.items():
-            self._cluster.host_change.check(f"{name}_{key}", spec)
-        update.add_application(model)
-        if model.reading:
-            notes.report_once(model.reading, self)
-        notices.report(model, self)
-        if unchecked := model.image_volumes.unchecked:
+            cluster.host_change.check(self._make_name(key), spec)
+        sources = update_start.list_sources(model, cluster.update.record)
+        self._report_notices()
+        self._images = service_images.ServiceImages(self, cluster, self._args)
+        self._configs: list[sdk.Config] = []
+        self._config_inputs = dict(cluster.declared.config_inputs)
+        self._collect_objects()
+
+        planned = service_plans.ServicePlans(
+            self, model, cluster, self._images, dict(self._config_inputs)
+        ).by_key
+        self._guard = hidden_code.Guard(self, model, cluster.update, planned, sources)
+        self._hostnames = hostnames.Hostnames(self._name, model, cluster)
+        self._passwords = self._args.get("passwords") or password_check.PasswordCheck(
+            cluster
+        )
+
+        self._add_networks()
+        for key, spec in model.configs.items():
+            self._add_config(self._make_name(key), f"config:{spec['Name']}")
+        self._add_secrets()
+        services = self._add_services(planned)
+        cluster.declared.add(
+            declarations.Application(
+                model.name,
+                {} if model.name in record.BUILT_IN else services,
+                sources,
+                self._configs,
+                self._config_inputs,
+                self._list_logins() if model.name in cluster.applications else (),
+            )
+        )
+        self._register()
+
+    def _report_notices(self) -> None:
+        if self._model.reading:
+            notes.report_once(self._model.reading, self)
+        notices.report(self._model, self)
+        if unchecked := self._model.image_volumes.unchecked:
             notes.report_once(image_volumes.describe_unchecked(unchecked), self)
 
-        self._images = service_images.ServiceImages(self, args)
-        networks = args.get("networks", {})
-        self.ids = {f"net:{key}": network_id for key, network_id in networks.items()}
-        self.object_names = {}
-        for stack in args.get("external_from", ()):
+    def _collect_objects(self) -> None:
+        """Note the objects that others have created, and the inputs of the own configs."""
+        for key, network_id in self._args.get("networks", {}).items():
+            self.ids[f"net:{key}"] = network_id
+        for stack in self._args.get("external_from", ()):
             self.ids |= stack.ids
             self.object_names |= stack.object_names
-        if update.request.application:
+        if self._cluster.update.request.application:
             self._use_running_objects()
-
-        for spec in model.configs.values():
-            update.config_inputs[f"config:{spec['Name']}"] = {
+        for spec in self._model.configs.values():
+            self._config_inputs[f"config:{spec['Name']}"] = {
                 "name": spec["Name"],
                 "data": spec["Data"],
                 "labels": dict(spec["Labels"]),
                 "templating": spec.get("Templating"),
             }
-        self._decisions = held_services.decide(model, update, self._images)
-        self._guard = hidden_code.Guard(self, model, update, self._decisions)
-        self._hostnames = hostnames.Hostnames(name, model, self._cluster)
-        shared = args.get("passwords")
-        self._passwords = shared or password_check.PasswordCheck(self._cluster)
-        if model.name in self._cluster.applications:
-            self._share_logins()
 
+    def _add_networks(self) -> None:
         on_managers = self._cluster.make_options(self, self._cluster.managers)
-        for key, spec in model.networks.items():
-            if spec["Name"] in networks:
+        for key, spec in self._model.networks.items():
+            if spec["Name"] in self._args.get("networks", {}):
                 continue
-            network_args: sdk.NetworkArgs = {
-                "name": spec["Name"],
-                "spec": _without_name(spec),
-            }
-            hidden, options = self._hide_secrets(network_args, on_managers)
+            args: sdk.NetworkArgs = {"name": spec["Name"], "spec": _without_name(spec)}
+            hidden, options = self._hide_secrets(args, on_managers)
             network = sdk.Network(self._make_name(key), hidden, options)
             self.ids[f"net:{spec['Name']}"] = network.network_id
 
-        for key, spec in model.configs.items():
-            self._add_config(self._make_name(key), f"config:{spec['Name']}")
-
-        for key, spec in model.secrets.items():
-            value = given.get(key)
+    def _add_secrets(self) -> None:
+        on_managers = self._cluster.make_options(self, self._cluster.managers)
+        for key, spec in self._model.secrets.items():
+            value = self._args.get("secrets", {}).get(key)
             if value is None:
-                data = secret_values.fill_data(spec["Data"], model.outputs)
+                data = secret_values.fill_data(spec["Data"], self._model.outputs)
             else:
                 data = secret_values.encode(missing_outputs.require_secret(key, value))
-            self._passwords.add_content(model, f"secret:{spec['Name']}", data)
-            secret_args: sdk.SecretArgs = {
+            self._passwords.add_content(self._model, f"secret:{spec['Name']}", data)
+            args: sdk.SecretArgs = {
                 "name": spec["Name"],
                 "data": data,
                 "labels": dict(spec["Labels"]),
                 "templating": spec.get("Templating"),
                 "driver": spec.get("Driver"),
             }
-            hidden, options = self._hide_secrets(secret_args, on_managers)
+            hidden, options = self._hide_secrets(args, on_managers)
             secret = sdk.Secret(self._make_name(key), hidden, options)
             self.ids[f"secret:{spec['Name']}"] = secret.secret_id
             self.object_names[f"secret:{spec['Name']}"] = secret.object_name
 
-        self.services = {}
-        self.images = {}
-        needs = order_services(name, model)
-        entries = list_entries(model)
+    def _add_services(
+        self, planned: Mapping[str, service_plans.Planned]
+    ) -> dict[str, declarations.Service]:
+        """Declare the services in the order of their dependencies, and the entry points last."""
+        needs = order_services(self._name, self._model)
+        entries = list_entries(self._model)
         others = [service for service in needs if service not in entries]
+        declared = {}
         for service in [*others, *entries]:
-            needed = [*args.get("after", ())]
+            needed = [*self._args.get("after", ())]
             needed += [self.services[key] for key in needs[service]]
             earlier = [self.services[key] for key in others if service in entries]
-            self._add_service(service, needed, earlier)
+            added = self._add_service(service, planned[service], needed, earlier)
+            declared[planned[service].candidate.name] = added
+        return declared
 
-        self.built_images = {}
+    def _list_logins(self) -> list[Mapping[str, pulumi.Input[str]]]:
+        accounts = self._args.get("registry_accounts", {})
+        logins = [container_image.make_login(*pair) for pair in accounts.items()]
+        own = [self._args["registry"].pull_login] if "registry" in self._args else []
+        return [*own, *logins]
+
+    def _register(self) -> None:
+        """Set the remaining attributes, and the outputs that the next update reads."""
+        model = self._model
+        update = self._cluster.update
         for service in model.builds:
             image = self.images[service]
             full_name = model.services[service]["Name"]
@@ -510,23 +543,11 @@ class ComposeStack(pulumi.ComponentResource):
             }
         )
 
-    def _share_logins(self) -> None:
-        """Give the data disk the credentials with which its next host pulls the images."""
-        accounts = self._args.get("registry_accounts", {})
-        logins = [container_image.make_login(*pair) for pair in accounts.items()]
-        own = [self._args["registry"].pull_login] if "registry" in self._args else []
-        self._cluster.pull_logins = [*self._cluster.pull_logins, *own, *logins]
-
     def _describe_running(self) -> None:
         """Read the images and ports of an application that this `up` skips from the Pulumi state.
 
         The component's stored outputs do not change.
         """
-        self.services = {}
-        self.ids = {}
-        self.object_names = {}
-        self.images = {}
-        self.built_images = {}
         self.ports = []
         for key, service in running_applications.index_services(self._name).items():
             self.images[key] = pulumi.Output.from_input(service.image)
@@ -539,8 +560,7 @@ class ComposeStack(pulumi.ComponentResource):
 
         `up APPLICATION` skips the other applications, which would otherwise supply their IDs.
         """
-        external = list_external(self._args["model"])
-        update = self._cluster.update
+        external = list_external(self._model)
         used = running_applications.list_used_objects(self._name)
         for reference, object_id, state in used:
             if reference not in external:
@@ -549,8 +569,7 @@ class ComposeStack(pulumi.ComponentResource):
             if name := state.get("objectName"):
                 self.object_names[reference] = pulumi.Output.from_input(name)
             if reference.startswith("config:"):
-                update.config_inputs[reference] = state
-                update.external_configs[object_id] = state
+                self._config_inputs[reference] = state
 
     def _make_name(self, key: str) -> str:
         """Return the resource name `<application>_<key>`, following Docker's stack naming.
@@ -572,37 +591,78 @@ class ComposeStack(pulumi.ComponentResource):
         # Mark the outputs too: making an unchanged value secret triggers no update, so the
         # provider would not return a new, secret output.
         secret = pulumi.ResourceOptions(additional_secret_outputs=keys)
-        hidden = secret_values.hide(args, self._args["model"].outputs)
+        hidden = secret_values.hide(args, self._model.outputs)
         return hidden, options.merge(secret)
 
     def _add_service(
         self,
         service: str,
+        planned: service_plans.Planned,
         needed: Sequence[pulumi.Resource],
         earlier: Sequence[sdk.Service],
-    ) -> None:
+    ) -> declarations.Service:
         """Declare a service that is deployed after the `needed` and `earlier` resources.
 
         The `needed` resources must succeed. The `earlier` services only have to finish.
         """
-        name = self._make_name(service)
-        written = self._args["model"].services[service]
-        update = self._cluster.update
-        decision = self._decisions[service]
-        wanted = decision.wanted
-        hold = decision.hold
-        if decision.parts:
+        written = self._model.services[service]
+        if planned.first.values:
             written = versions.replace_parts(
-                written, decision.parts, self._restore_config
+                written, planned.first.values, self._restore_config
             )
-        spec = engine_names.replace_references(written, self.ids, self.object_names)
+        spec = self._make_spec(service, written)
+        container = spec["TaskTemplate"]["ContainerSpec"]
+        requested = planned.requested
+        container["Image"], login = self._images.supply(
+            service, requested, planned.final
+        )
+        self.images[service] = pulumi.Output.from_input(container["Image"])
+        if requested.is_private and versions.PINNED_DIGEST in Service(spec).environment:
+            index = container["Env"].index(versions.PINNED_DIGEST)
+            variable = self.images[service].apply(versions.make_digest_variable)
+            container["Env"][index] = variable
+
+        args: sdk.ServiceArgs = {
+            "name": spec["Name"],
+            "spec": _without_name(spec),
+            "registry_auth": login,
+            "recorded_image": self._images.find_recorded(service),
+            "disk_id": self._cluster.disk_id if disk.follows(spec) else None,
+            "snapshot_disk_id": self._cluster.snapshot_disk_id,
+            "watch_seconds": worker_watch.find_seconds(
+                self._model, service, self._cluster.defaults
+            ),
+            "shared_with": storage.list_sharers(self._model, spec),
+        }
+        nodes = self._cluster.list_needed(spec)
+        parts = pulumi.Output.all(nodes, needed, failures.list_succeeded(earlier))
+        depends_on = parts.apply(lambda lists: [*itertools.chain(*lists)])
+        self._passwords.add_service(self._model, written)
+        depends_on = self._passwords.delay(self._guard.delay(depends_on))
+        on_swarm = self._cluster.make_options(self, depends_on)
+        hidden, options = self._hide_secrets(args, on_swarm)
+        if planned.first.is_suspended or planned.first.questions.has_run_newer:
+            modes = {False: spec["Mode"], True: one_off_jobs.scale(spec["Mode"], 0)}
+            hidden["spec"]["Mode"] = inputs.apply(
+                planned.final, lambda plan: modes[plan.is_suspended]
+            )
+        self.services[service] = sdk.Service(self._make_name(service), hidden, options)
+        if needed or earlier:
+            self._images.pull_early(service, requested, hidden, nodes)
+        return declarations.Service(self.services[service], hidden["spec"], planned)
+
+    def _make_spec(self, service: str, written: ApiObject) -> dict[str, Any]:
+        """Return a service's spec with the IDs of its objects, and with our own additions."""
+        spec: dict[str, Any] = engine_names.replace_references(
+            written, self.ids, self.object_names
+        )
         container = spec["TaskTemplate"]["ContainerSpec"]
         view = Service(spec)
 
         if storage.stop_first(spec):
             pulumi.warn(
-                f"Service '{name}' gets 'order: stop-first', since two tasks would write "
-                "to the same files. It has downtime during each update.",
+                f"Service '{self._make_name(service)}' gets 'order: stop-first', since two "
+                "tasks would write to the same files. It has downtime during each update.",
                 self,
             )
 
@@ -621,72 +681,18 @@ class ComposeStack(pulumi.ComponentResource):
 
         if service in self._hostnames.by_service:
             container["Hostname"] = self._hostnames.by_service[service]
-        container["Image"], login = self._images.choose(
-            service, wanted, hold, decision.is_held
-        )
-        is_held: pulumi.Output[bool] = pulumi.Output.from_input(decision.is_held)
-        if hold or spec["Name"] in update.record.holds:
-            subject = (self, update, view, decision)
-            is_held.apply(functools.partial(held_services.report, *subject))
-        self.images[service] = pulumi.Output.from_input(container["Image"])
-        if wanted.is_private and versions.PINNED_DIGEST in view.environment:
-            index = container["Env"].index(versions.PINNED_DIGEST)
-            variable = self.images[service].apply(versions.make_digest_variable)
-            container["Env"][index] = variable
-
-        args: sdk.ServiceArgs = {
-            "name": spec["Name"],
-            "spec": _without_name(spec),
-            "registry_auth": login,
-            "recorded_image": self._images.find_recorded(service),
-            "disk_id": self._cluster.disk_id if disk.follows(spec) else None,
-            "snapshot_disk_id": self._cluster.snapshot_disk_id,
-            "watch_seconds": worker_watch.find_seconds(
-                self._args["model"], service, self._cluster.defaults
-            ),
-            "shared_with": storage.list_sharers(self._args["model"], spec),
-        }
-        nodes = self._cluster.list_needed(spec)
-        parts = pulumi.Output.all(nodes, needed, failures.list_succeeded(earlier))
-        depends_on = parts.apply(lambda lists: [*itertools.chain(*lists)])
-        self._passwords.add_service(self._args["model"], written)
-        depends_on = self._passwords.delay(self._guard.delay(depends_on))
-        on_swarm = self._cluster.make_options(self, depends_on)
-        hidden, options = self._hide_secrets(args, on_swarm)
-        is_suspended: pulumi.Output[bool] = pulumi.Output.from_input(
-            decision.is_suspended
-        )
-        if decision.is_suspended is not False:
-            modes = {False: spec["Mode"], True: one_off_jobs.scale(spec["Mode"], 0)}
-            hidden["spec"]["Mode"] = is_suspended.apply(modes.get)
-        self.services[service] = sdk.Service(name, hidden, options)
-        if needed or earlier:
-            self._images.pull_early(service, wanted, hidden, nodes)
-        if record.get_application(spec["Name"]) not in record.BUILT_IN:
-            update.services[spec["Name"]] = release_record.DeclaredService(
-                resource=self.services[service],
-                spec=hidden["spec"],
-                follows_tag=wanted.follows_tag,
-                image=wanted.image,
-                source=wanted.actual_source,
-                secret_parts=decision.secret_parts,
-                is_kept=bool(self._images.find_kept(service)),
-                is_job=view.is_job,
-                is_suspended=is_suspended,
-                hold=hold,
-                is_held=is_held,
-            )
+        return spec
 
     def _restore_config(self, content: Mapping[str, Any]) -> dict[str, str]:
         """Return a reference to a swarm config with this content, declaring it if necessary."""
-        for reference, declared in self._cluster.update.config_inputs.items():
+        for reference, declared in self._config_inputs.items():
             if reference in self.ids and versions.select_content(declared) == content:
                 break
         else:
             name = record_storage.make_config_name(self._name, content)
             reference = f"config:{name}"
-            labels = {engine_names.STACK_LABEL: self._args["model"].name}
-            self._cluster.update.config_inputs[reference] = {
+            labels = {engine_names.STACK_LABEL: self._model.name}
+            self._config_inputs[reference] = {
                 **content,
                 "labels": labels,
             }
@@ -694,24 +700,34 @@ class ComposeStack(pulumi.ComponentResource):
         return {"ConfigID": reference, "ConfigName": content["name"]}
 
     def _add_config(self, name: str, reference: str) -> None:
-        written = self._cluster.update.config_inputs[reference]
-        data = secret_values.fill_data(
-            str(written["data"]), self._args["model"].outputs
-        )
-        self._passwords.add_content(self._args["model"], reference, data)
+        written = self._config_inputs[reference]
+        data = secret_values.fill_data(str(written["data"]), self._model.outputs)
+        self._passwords.add_content(self._model, reference, data)
         args: Any = {**written, "data": data}
         options = self._cluster.make_options(self, self._cluster.managers)
         config = sdk.Config(name, args, options)
         self.ids[reference] = config.config_id
         self.object_names[reference] = config.object_name
-        self._cluster.update.configs.append(config)
+        self._configs.append(config)
 
 
-def _refuse_unedited(
-    name: str, model: compose.StackSpec, cluster: swarm_cluster.SwarmCluster
-) -> None:
-    """Raise a `ComponentError` if the swarm has edited another copy of a model's services."""
-    edited = cluster.applications.get(model.name, model).services
+def _check(name: str, args: ComposeStackArgs) -> None:
+    """Refuse invalid arguments, and a model of which the swarm has edited another copy."""
+    with inputs.Checks(f"ComposeStack '{name}'") as checks:
+        checks.check(ComposeStackArgs, args)
+        model = args["model"]
+        if model.builds and "registry" not in args:
+            built = sorted(model.builds)
+            expected = f"given, since the program builds the images of {built}"
+            checks.require("registry", None, expected)
+        if args.get("mirrored_images") and "registry" not in args:
+            expected = "given, because mirrored images are copied to it"
+            checks.require("registry", None, expected)
+        if unknown := sorted(args.get("secrets", {}).keys() - model.secrets.keys()):
+            expected = f"among the file's secrets {sorted(model.secrets)}"
+            checks.require("secrets", unknown, expected)
+
+    edited = args["cluster"].applications.get(model.name, model).services
     if any(edited.get(key, spec) is not spec for key, spec in model.services.items()):
         raise inputs.ComponentError(
             f"ComposeStack '{name}': the swarm has checked and edited another model named "

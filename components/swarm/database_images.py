@@ -8,7 +8,7 @@ import re
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.components.swarm import image_volumes, release_record
+from azure_swarm.components.swarm import image_volumes
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import (
     Service,
@@ -18,6 +18,7 @@ from azure_swarm.engine_api import (
     mounts,
     postgres,
 )
+from azure_swarm.releases import updates
 
 # Such a reference stays within one major version, whichever that is.
 _STABLE = re.compile(r"@|:(pg)?\d[^/]*$")
@@ -26,14 +27,12 @@ _STABLE = re.compile(r"@|:(pg)?\d[^/]*$")
 def extract(
     model: compose.StackSpec,
     key: str,
-    update: release_record.Update,
-    *,
-    copies_images: bool,
+    update: updates.Update,
 ) -> dict[str, Any]:
     """Return a service's `mounts.extract`, plus its image and `PGDATA` if they need a check."""
     spec = model.services[key]
     partial = mounts.extract(spec)
-    is_kept = update.keeps_images or spec["Name"] in update.record.holds
+    is_kept = update.may_override(spec["Name"])
     build = model.builds.get(model.built_by.get(key, key))
     if disk.follows(spec) and not is_kept and not build:
         # A move of the data disk can use this image if the current image is gone.
@@ -43,8 +42,7 @@ def extract(
 
     image = Service(spec).image
     if build:
-        is_promoted = update.record.promotion or update.request.promotion
-        image = "" if copies_images or is_promoted else _find_base(build)
+        image = _find_base(build) if update.builds_checkout else ""
         # An unchanged build is not repeated when its base image's tag moves.
         if not _STABLE.search(image) and not image_volumes.is_new(image):
             return partial

@@ -4,8 +4,9 @@ Docker fills a volume only from its first image. The result depends on the previ
 which has a hash of the files of that image (docs/adr/volumes.md).
 """
 
+import pathlib
 import posixpath
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, TypedDict
 
 import pulumi
@@ -13,14 +14,13 @@ import pulumi
 from azure_swarm import compose, failures
 from azure_swarm.components import inputs, last_update
 from azure_swarm.components.swarm import (
-    held_services,
-    release_record,
     service_images,
+    service_plans,
     volume_files,
 )
 from azure_swarm.engine_api import Service, homes, mounts
 from azure_swarm.providers.swarm import sdk
-from azure_swarm.releases import origins
+from azure_swarm.releases import origins, updates
 
 OUTPUT = "firstFiles"
 """The output of a `ComposeStack` that stores `Guard.record`."""
@@ -45,19 +45,21 @@ class Guard:
         self,
         stack: pulumi.Resource,
         model: compose.StackSpec,
-        update: release_record.Update,
-        decisions: Mapping[str, held_services.Decision],
+        update: updates.Update,
+        planned: Mapping[str, service_plans.Planned],
+        sources: Sequence[pathlib.Path],
     ) -> None:
         self._stack = stack
         self._model = model
         self._update = update
-        self._held = {key for key in decisions if decisions[key].hold}
+        self._sources = sources
+        self._held = {key for key in planned if planned[key].first.hold}
         previous = last_update.find(_STACK, stack.pulumi_resource_name)
         self.record = _mark_filled(previous.get(OUTPUT, {}))
         """By volume. An entry outlives its service, as the volume does."""
         self._pending: list[pulumi.Output[None]] = []
         refusals = [
-            self._check(key, path, decisions[key].wanted)
+            self._check(key, path, planned[key].requested)
             for key, path in model.image_volumes.named
             if model.built_by.get(key, key) in model.builds
         ]
@@ -72,7 +74,7 @@ class Guard:
             return value
         return pulumi.Output.all(*self._pending).apply(lambda _: value)
 
-    def _check(self, key: str, path: str, wanted: service_images.Wanted) -> str:
+    def _check(self, key: str, path: str, requested: service_images.Requested) -> str:
         """Warn about a volume that hides files. Return the refusal, or an empty string."""
         spec = self._model.services[key]
         by_path = mounts.index(spec)
@@ -81,9 +83,9 @@ class Guard:
         files = compared = volume_files.VolumeFiles(self._model, key, path, by_path)
         if (mounted := by_path.keys() & first["mounts"]) != by_path.keys():
             compared = volume_files.VolumeFiles(self._model, key, path, mounted)
-        current = compared.hash() if self._is_from_checkout(wanted) else ""
+        current = compared.hash() if self._is_from_checkout(requested) else ""
 
-        is_new = first["filled"] and self._is_new(key, wanted, first)
+        is_new = first["filled"] and self._is_new(key, requested, first)
         is_hidden = is_new and not (current and current == first["hash"])
         is_unknown = first["filled"] and not first["hash"]
         others = self._list_other_releases(spec["Name"]) if is_unknown else []
@@ -106,10 +108,10 @@ class Guard:
 
         verb = "would" if first["hash"] and current else "may"
         refusal = f"{fact} It {verb} hide the code of this release. {_advise(path)}"
-        if is_hidden and wanted.source:
+        if is_hidden and requested.source:
             return refusal
         if is_hidden:
-            check = _require_digest(wanted, self._get_deployed(key).image, refusal)
+            check = _require_digest(requested, self._get_deployed(key).image, refusal)
             self._pending.append(pulumi.Output.from_input(check))
         if others:
             fact += (
@@ -148,32 +150,32 @@ class Guard:
     def _warn(self, text: str) -> None:
         pulumi.warn(text, self._stack)
 
-    def _is_from_checkout(self, wanted: service_images.Wanted) -> bool:
+    def _is_from_checkout(self, requested: service_images.Requested) -> bool:
         """True if an image is built from this checkout, or promoted from the same commit."""
         promotion = self._update.record.promotion
-        digest = wanted.source.partition(" ")[0]
+        digest = requested.source.partition(" ")[0]
         if promotion is None or digest not in promotion.digests.values():
-            return wanted.is_reusable
+            return requested.is_reusable
         built = promotion.applications.get(self._model.name)
-        own = origins.read_application(self._update.sources[self._model.name])
+        own = origins.read_application(self._sources)
         return bool(own.commit) and not own.dirty and built == own
 
     def _is_new(
-        self, key: str, wanted: service_images.Wanted, first: FirstFiles
+        self, key: str, requested: service_images.Requested, first: FirstFiles
     ) -> bool:
         """True unless a service keeps its image, or gets another build of the same source."""
         stored = self._update.record
         name = self._model.services[key]["Name"]
         if key in self._held or self._update.keeps_images:
             return False
-        digest = wanted.pushed_digest or wanted.source.partition(" ")[0]
+        digest = requested.pushed_digest or requested.source.partition(" ")[0]
         if self._get_deployed(key).image.endswith(f"@{digest}"):
             return False
         working = stored.list_working(name)
         if first["hash"]:
-            return not any(one.has_content(wanted.source) for one in working)
+            return not any(one.has_content(requested.source) for one in working)
         # Without a hash to compare, an untracked file alone must not cause a refusal.
-        return not any(one.has_source(wanted.source) for one in working)
+        return not any(one.has_source(requested.source) for one in working)
 
     def _list_other_releases(self, name: str) -> list[int]:
         """List the releases in which a service's image had another source than it has now."""
@@ -201,10 +203,10 @@ def _mark_filled(record: Mapping[str, FirstFiles]) -> dict[str, FirstFiles]:
 
 
 async def _require_digest(
-    wanted: service_images.Wanted, image: str, refusal: str
+    requested: service_images.Requested, image: str, refusal: str
 ) -> None:
     """End the program if another stack supplies a different image than the running one."""
-    digest = await pulumi.Output.from_input(wanted.actual_source).future()
+    digest = await pulumi.Output.from_input(requested.actual_source).future()
     if digest and not image.endswith(f"@{digest}"):
         failures.explain(refusal)
 

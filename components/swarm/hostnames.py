@@ -12,7 +12,7 @@ import pulumi
 
 from azure_swarm import compose, defaults, failures, wording
 from azure_swarm.components import last_update
-from azure_swarm.components.swarm import swarm_cluster, swarm_queries
+from azure_swarm.components.swarm import swarm_queries
 from azure_swarm.engine_api import Service, automation, homes, one_off_jobs
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import record
@@ -29,7 +29,7 @@ class Hostnames:
     """The hostnames of the services of one `ComposeStack`."""
 
     def __init__(
-        self, stack: str, model: compose.StackSpec, cluster: swarm_cluster.SwarmCluster
+        self, stack: str, model: compose.StackSpec, cluster: swarm_queries.Cluster
     ) -> None:
         self._model = model
         self._cluster = cluster

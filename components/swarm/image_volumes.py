@@ -15,7 +15,6 @@ from azure_swarm import compose, plugins
 from azure_swarm.components import last_update
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service, databases, mounts
-from azure_swarm.releases import requests
 
 OUTPUT = "imageVolumes"
 """The output of a `ComposeStack` that stores the result of `make_record`."""
@@ -37,6 +36,8 @@ class Access:
     recorded: Mapping[str, list[str]] = dataclasses.field(default_factory=dict)
     provider: pulumi.ProviderResource | None = None
     """The swarm provider that reads the images, or None for the default provider."""
+    pull: bool = False
+    """Whether to read every image again, because `up --pull` may move its tag."""
 
 
 def read(model: compose.StackSpec, access: Access) -> None:
@@ -48,7 +49,7 @@ def read(model: compose.StackSpec, access: Access) -> None:
     found = _recall(images, access.recorded or _read_record("images"))
     result.workdirs.update(_recall(images, _read_record("workdirs")))
     result.health_checks.update(_recall(images, _read_record("healthChecks")))
-    unknown = images if requests.read().pull else images - found.keys()
+    unknown = images if access.pull else images - found.keys()
     # Version 0.3.0 recorded no working directories, which a build with volumes needs.
     incomplete = {
         stage.base

@@ -7,12 +7,30 @@ import pulumi
 
 from azure_swarm import wording
 from azure_swarm.components.registry import copied_image, stack_images
-from azure_swarm.components.swarm import env_values, release_record
-from azure_swarm.releases import record, requests
+from azure_swarm.components.swarm import env_values
+from azure_swarm.releases import record, requests, updates
+
+
+def apply_settings(
+    update: updates.Update,
+    source: copied_image.ImageSource | None,
+    digests: Mapping[str, str],
+) -> updates.Update:
+    """Return an update that knows of both settings. Another `imagesFrom` ends the promotion."""
+    stored = update.record
+    if (
+        source
+        and stored.promotion
+        and source.name != stack_images.make_title(stored.promotion.stack)
+    ):
+        stored = dataclasses.replace(stored, promotion=None)
+    return dataclasses.replace(
+        update, record=stored, copies_images=bool(source or digests)
+    )
 
 
 def choose(
-    update: release_record.Update,
+    update: updates.Update,
     source: copied_image.ImageSource | None,
     digests: Mapping[str, str],
 ) -> tuple[copied_image.ImageSource | None, Mapping[str, str]]:
@@ -23,9 +41,6 @@ def choose(
     """
     promotion = update.record.promotion
     if promotion is None:
-        return source, digests
-    if source and source.name != stack_images.make_title(promotion.stack):
-        update.record.promotion = None
         return source, digests
 
     chosen = dict(promotion.digests)

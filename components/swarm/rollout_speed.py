@@ -12,10 +12,10 @@ import pulumi
 
 from azure_swarm import compose, defaults, wording
 from azure_swarm.components.host import plans, present
-from azure_swarm.components.swarm import placement, release_record, update_order
+from azure_swarm.components.swarm import placement, update_order
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service
-from azure_swarm.releases import record
+from azure_swarm.releases import record, updates
 
 _SECOND = 10**9
 _ENGINE_TIMINGS = {"Interval": 30 * _SECOND, "Timeout": 30 * _SECOND, "StartPeriod": 0}
@@ -26,7 +26,7 @@ _SHARE_AT_ONCE = 0.25
 def probe_starting_tasks(
     models: Mapping[str, compose.StackSpec],
     engine: int | None,
-    update: release_record.Update | None = None,
+    update: updates.Update,
 ) -> list[str]:
     """Probe starting tasks every second, and list the names of the services that this changes.
 
@@ -52,7 +52,11 @@ def probe_starting_tasks(
 
             period = _extend_start_period(timings)
             is_inherited = "StartPeriod" not in Service(spec).health_check
-            if is_inherited and _may_run_older_image(update, spec["Name"]):
+            # An older image may be a slower starter than the checkout's Dockerfile says.
+            may_be_older = not update.builds_checkout or update.may_override(
+                spec["Name"]
+            )
+            if is_inherited and may_be_older:
                 period = max(period, deployed_period)
             spec.update(_add_start_interval(Service(spec), period))
             names.append(spec["Name"])
@@ -115,15 +119,6 @@ def update_several_at_once(
 def _list_checked_web_services(model: compose.StackSpec) -> list[str]:
     keys = update_order.list_web_services(model)
     return [key for key in keys if update_order.has_health_check(model, key)]
-
-
-def _may_run_older_image(update: release_record.Update | None, name: str) -> bool:
-    """True if a service's image may be a slower starter than the checkout's Dockerfile says."""
-    if update is None:
-        return False
-    is_promoted = update.record.promotion and not update.request.build
-    is_kept = update.keeps_images or name in update.record.holds
-    return bool(is_promoted or update.request.promotion or is_kept)
 
 
 def find_timings(model: compose.StackSpec, key: str) -> dict[str, Any]:

@@ -1,7 +1,4 @@
-"""Builds or copies the images of an application, and chooses the image of each service.
-
-The choice depends on the previous update (docs/adr/releases.md).
-"""
+"""Builds or copies the images that an application requests, and supplies the planned images."""
 
 import dataclasses
 import fnmatch
@@ -16,20 +13,18 @@ from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import (
     build_sources,
-    env_values,
-    swarm_cluster,
     swarm_queries,
 )
-from azure_swarm.engine_api import Service, comparison, one_off_jobs
+from azure_swarm.engine_api import Service, comparison
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk
-from azure_swarm.releases import record, versions
+from azure_swarm.releases import planner, plans, record
+from azure_swarm.releases.plans import Supply
 
 
 class _ImageArguments(TypedDict):
     """The arguments of a `ComposeStack` that concern its images."""
 
-    cluster: swarm_cluster.SwarmCluster
     model: compose.StackSpec
     registry: NotRequired[container_image.Registry]
     registry_accounts: NotRequired[Mapping[str, pulumi.Input[str]]]
@@ -39,9 +34,10 @@ class _ImageArguments(TypedDict):
 
 
 @dataclasses.dataclass(frozen=True)
-class Wanted:
-    """The image that the compose files or a promotion specify, before any rollback is applied."""
+class Requested:
+    """The image that the compose files or a promotion request, before the planner decides."""
 
+    supply: Supply
     image: pulumi.Input[str]
     source: str
     """The content hash, digest or tag; empty if the checkout does not choose the image."""
@@ -60,15 +56,19 @@ class Wanted:
 class ServiceImages:
     """The images of one `ComposeStack`."""
 
-    def __init__(self, stack: pulumi.Resource, args: _ImageArguments) -> None:
+    def __init__(
+        self,
+        stack: pulumi.Resource,
+        cluster: swarm_queries.Cluster,
+        args: _ImageArguments,
+    ) -> None:
         self._stack = stack
         self._name = stack.pulumi_resource_name
         self._args = args
         self._model = args["model"]
-        self._cluster = args["cluster"]
+        self._cluster = cluster
         self._update = self._cluster.update
         self._child = pulumi.ResourceOptions(parent=stack)
-        self._observed: dict[str, pulumi.Output[Mapping[str, str]]] = {}
         # The first image of each group of services with the same build, in order.
         self._first_builds: dict[str, container_image.ContainerImage] = {}
         self._built = {
@@ -76,7 +76,7 @@ class ServiceImages:
             for service in self._model.builds
         }
 
-    def declare(self, service: str) -> Wanted:
+    def declare(self, service: str) -> Requested:
         """Return the built, promoted or pulled image of a service, ignoring rollbacks.
 
         Declare a copy in the private registry if the image matches `mirrored_images`.
@@ -93,9 +93,12 @@ class ServiceImages:
         pulls = self._update.request.pull
         if mirror is None:
             follows = "@" not in image and (pulls or self._cluster.follows_tags)
-            return Wanted(image, image, image, is_private=False, follows_tag=follows)
+            return Requested(
+                Supply.PULL, image, image, image, is_private=False, follows_tag=follows
+            )
         is_pinned = self._cluster.pins_tags and not pulls
-        return Wanted(
+        return Requested(
+            Supply.PULL,
             mirror.reference,
             image,
             image,
@@ -108,7 +111,7 @@ class ServiceImages:
         builder = self._model.built_by.get(service, service)
         if builder not in self._model.builds:
             return Service(self._model.services[service]).image
-        digest = self._find_digest(builder)
+        digest = self._find_pinned(builder)
         promotion = self._update.record.promotion
         if digest and not (promotion and digest in promotion.digests.values()):
             # The user has pinned this image.
@@ -116,53 +119,38 @@ class ServiceImages:
         builds = self._model.builds
         return next(f"build {key}" for key in builds if builds[key] == builds[builder])
 
-    def choose(
-        self,
-        service: str,
-        wanted: Wanted,
-        hold: record.Hold | None,
-        is_held: pulumi.Input[bool],
+    def supply(
+        self, service: str, requested: Requested, plan: inputs.OrOutput[plans.Plan]
     ) -> tuple[pulumi.Input[str], pulumi.Input[Any] | None]:
-        """Return a service's image and pull credentials, given rollbacks and `--keep-images`."""
-        image, login = self._choose_image(service, wanted, hold)
-        if not isinstance(is_held, pulumi.Output):
-            return image, login
-        new_image, new_login = self._choose_image(service, wanted, None)
-        return _select(is_held, image, new_image), _select(is_held, login, new_login)
+        """Return the image that a service's plan names, and the credentials that pull it."""
 
-    def _choose_image(
-        self,
-        service: str,
-        wanted: Wanted,
-        hold: record.Hold | None,
-    ) -> tuple[pulumi.Input[str], pulumi.Input[Any] | None]:
-        """Return the image that a service runs, and the credentials that pull it."""
-        owner = service
-        if not (hold or self.find_kept(service)):
-            # A new service keeps the image of the service whose build it shares.
-            owner = self._model.built_by.get(service, service)
-        kept = self.find_kept(owner)
-        is_observed = True
-        # A rollback leaves the rejected image in a job's spec.
-        is_job = Service(self._model.services[service]).is_job
-        if hold and (not kept or is_job or hold.is_suspended):
-            kept = hold.target.image
-            is_observed = False
-        if kept:
-            image: pulumi.Output[str] = pulumi.Output.from_input(kept)
-            if wanted.is_private:
-                image = self._require_registry(service, kept)
-            if is_observed:
-                image = image.apply(lambda _: self._observe_kept(owner)["image"])
-            return image, self._find_login(kept)
-        if not wanted.is_private:
-            return wanted.source, self._find_login(wanted.source)
-        return self._reuse(service, wanted), self._args["registry"].pull_login
+        def find_image(known: plans.Plan) -> Any:
+            if not requested.is_private:
+                return known.image or requested.source
+            if known.image:
+                return self._require_registry(service, known.image)
+            return (
+                self._await_build(requested, known)
+                if known.reusable
+                else requested.image
+            )
+
+        def find_login(known: plans.Plan) -> Any:
+            if known.image or not requested.is_private:
+                return self._find_login(known.image or requested.source)
+            return self._args["registry"].pull_login
+
+        if isinstance(plan, pulumi.Output):
+            login = plan.apply(
+                lambda known: pulumi.Output.from_input(find_login(known))
+            )
+            return plan.apply(find_image), login
+        return find_image(plan), find_login(plan)
 
     def pull_early(
         self,
         service: str,
-        wanted: Wanted,
+        requested: Requested,
         args: sdk.ServiceArgs,
         nodes: pulumi.Output[Any],
     ) -> None:
@@ -177,7 +165,7 @@ class ServiceImages:
 
         async def start(ready: Mapping[str, Any]) -> None:
             known = ready["args"]
-            if wanted.follows_tag or Service(known["spec"]).image != deployed:
+            if requested.follows_tag or Service(known["spec"]).image != deployed:
                 arguments = {
                     "name": known["name"],
                     "spec": pulumi.Output.secret(known["spec"]),
@@ -198,96 +186,29 @@ class ServiceImages:
                 return version.image
         return None
 
-    def is_still_rejected(
-        self, wanted: Wanted, hold: record.Hold
-    ) -> pulumi.Output[bool]:
-        """True unless the tag of a rolled back image is known to have moved to another digest."""
-        rejected = {version.digest for version in hold.rejected}
+    def find_digest(self, requested: Requested) -> pulumi.Output[str]:
+        """Return the current digest of a requested tag; empty if the registry does not respond."""
 
-        async def compare(image: str) -> bool:
-            digest = image.partition("@")[2]
-            if not digest:
-                found = await self._inspect(image, self._find_login(image))
-                digest = found.get("digest", "")
-            return not digest or digest in rejected or "" in rejected
+        async def look_up(image: str) -> str:
+            if digest := image.partition("@")[2]:
+                return digest
+            found = await self._inspect(image, self._find_login(image))
+            return str(found.get("digest", ""))
 
-        image: pulumi.Output[str] = pulumi.Output.from_input(wanted.image)
-        return image.apply(compare)
+        image: pulumi.Output[str] = pulumi.Output.from_input(requested.image)
+        return image.apply(look_up)
 
     def _make_name(self, service: str) -> str:
         return f"{self._name}_{service}"
 
-    def find_kept(self, service: str) -> str:
-        """Return the running image of a service, if this update keeps the images."""
-        if not self._update.keeps_images:
-            return ""
-        deployed = self.get_deployed(service)
-        stored = self._update.record
+    def _find_kept(self, service: str) -> str:
         name = self._model.services[service]["Name"]
-        working = stored.list_working(name)
-        if not deployed.image:
-            # The service is new, or was lost together with its swarm.
-            return working[0].image if working else ""
-        # `_observe_kept` cannot see a job's failure once its tasks are gone with their node.
-        if one_off_jobs.is_declared(deployed) and name in stored.failed and working:
-            return working[0].image
-        return deployed.image
-
-    def has_failed_image(self, service: str) -> pulumi.Input[bool]:
-        """True if a job has failed with an image that has never succeeded."""
-        stored = self._update.record
-        name = self._model.services[service]["Name"]
-        if not self.get_deployed(service).image:
-            return name in stored.tried_newer
-        is_new = bool(stored.releases and not stored.list_working(name))
-
-        def compare(images: Mapping[str, str]) -> bool:
-            is_reverted = not versions.is_same_image(images["image"], images["failed"])
-            return bool(images["failed"]) and (is_new or is_reverted)
-
-        return self._observe_kept(service).apply(compare)
-
-    def has_failed_run(self, service: str) -> pulumi.Input[bool]:
-        """True if a job still exists, and its last run has failed."""
-        if not self.get_deployed(service).image:
-            return False
-        return self._observe_kept(service).apply(lambda images: bool(images["failed"]))
+        return self._update.find_kept(name, self.get_deployed(service))
 
     def get_deployed(self, service: str) -> Service:
         """Return a service's spec in the previous state, which is empty if it is new or lost."""
         state = last_update.find(sdk.Service.token, self._make_name(service))
         return Service(state.get("spec"))
-
-    def _observe_kept(self, service: str) -> pulumi.Output[Mapping[str, str]]:
-        """Return the `image` to keep and a job's `failed` image, asking the swarm only once."""
-        if service not in self._observed:
-            self._observed[service] = pulumi.Output.from_input(self._ask_swarm(service))
-        return self._observed[service]
-
-    async def _ask_swarm(self, service: str) -> Mapping[str, str]:
-        """Let the swarm correct a kept image, since a kill or plain Pulumi records no outcome."""
-        name = self._model.services[service]["Name"]
-        kept = self.find_kept(service)
-        working = self._update.record.list_working(name)
-        released = working[0].image if working else kept
-        arguments = {"name": name, "image": kept, "released": released}
-        token = "swarm:index:findKeptImage"
-        found = await swarm_queries.invoke(self._cluster, token, arguments)
-        if error := found.get("error"):
-            failures.explain(
-                f"The update stops, because the running images could not be read. {error}"
-            )
-        images = {"image": kept, "failed": "", **found}
-        if name in self._update.record.failed and "failed" not in found:
-            images["failed"] = self.get_deployed(service).image
-        is_outdated = not versions.is_same_image(images["image"], kept)
-        if is_outdated and name in self._update.record.holds:
-            # The service's values and ports were chosen for the image in the state.
-            failures.explain(
-                f"Service '{name}' is rolled back, but the state does not have its running "
-                f"image. Run '{env_values.make_hints().make('refresh')}', and repeat this update."
-            )
-        return images
 
     def _require_registry(self, service: str, image: str) -> pulumi.Output[str]:
         """Return an earlier image, or fail the update if its private registry is being replaced."""
@@ -306,30 +227,21 @@ class ServiceImages:
 
         return self._args["registry"].server.apply(check)
 
-    def _reuse(self, service: str, wanted: Wanted) -> pulumi.Input[str]:
-        """Return the released image if its source is unchanged and the registry has it.
+    def _await_build(
+        self, requested: Requested, plan: plans.Plan
+    ) -> pulumi.Output[str]:
+        """Let the planner choose between a build and the reusable image of the same source."""
 
-        Another machine builds the same source to another digest, which is no reason for
-        a restart.
-        """
-        stored = self._update.record
-        working = stored.list_working(self._model.services[service]["Name"])
-        released = next(
-            (one for one in working if one.has_content(wanted.source)), None
-        )
-        if not released or not wanted.is_reusable:
-            return wanted.image
-        if stored.platform not in ("", self._cluster.platform):
-            return wanted.image
-
-        async def choose(new: Any) -> Any:
+        async def choose(built: Any) -> Any:
             # Only `pulumi up --replace` or another platform repeats a build in the state.
-            is_forced = not str(new).endswith(wanted.pushed_digest)
-            if new == released.image or is_forced:
-                return new
-            return new if await self._is_missing(released.image) else released.image
+            is_forced = not str(built).endswith(requested.pushed_digest)
+            is_open = not is_forced and built != plan.reusable
+            is_missing = is_open and await self._is_missing(plan.reusable)
+            return planner.choose_build(
+                plan, built, is_forced=is_forced, is_missing=is_missing
+            )
 
-        image: pulumi.Output[str] = pulumi.Output.from_input(wanted.image)
+        image: pulumi.Output[str] = pulumi.Output.from_input(requested.image)
         return image.apply(choose, run_with_unknowns=True)
 
     async def _is_missing(self, image: str) -> bool:
@@ -347,41 +259,26 @@ class ServiceImages:
         token = "swarm:index:inspectImage"
         return await swarm_queries.invoke(self._cluster, token, arguments)
 
-    def _find_digest(self, service: str) -> str | None:
+    def _find_pinned(self, service: str) -> str | None:
         """Return the promoted or pinned digest of a built service."""
         digests = self._args.get("image_digests", {})
         key = self._model.services[service]["Name"]
         # The name of the resource may begin with the name of the cluster.
         return digests.get(key) or digests.get(self._make_name(service))
 
-    def _copy(self, service: str) -> Wanted | None:
+    def _copy(self, service: str) -> Requested | None:
         """Copy the image that another cluster has built, if the arguments name one."""
         name = self._make_name(service)
         key = self._model.services[service]["Name"]
-        digest = self._find_digest(service)
+        digest = self._find_pinned(service)
         if digest is None and "images_from" not in self._args:
             return None
 
         repository = names.make_repository(self._name, service)
-        digest = self.find_kept(service).partition(f"/{repository}@")[2] or digest
+        digest = self._find_kept(service).partition(f"/{repository}@")[2] or digest
         promotion = self._update.record.promotion
         if promotion and digest is None:
-            raise inputs.ComponentError(
-                f"Service '{name}' has no image in the promoted release {promotion.release} "
-                f"of stack {promotion.stack}. Promote a release that has this service, or "
-                "deploy from a commit that does not have it."
-            )
-        stored = self._update.record
-        is_new = key not in stored.services and not self.find_kept(service)
-        is_unfinished = (
-            promotion and not promotion.is_complete and self._update.keeps_images
-        )
-        if is_unfinished and is_new and stored.services:
-            raise inputs.ComponentError(
-                f"Service '{name}' has no running image to keep, because its deployment did "
-                f"not finish. Run '{stored.suggest_deployment(env_values.make_hints())}', "
-                "or deploy from a commit that does not have this service."
-            )
+            return Requested(Supply.COPY, "", "", "")
         args: copied_image.CopiedImageArgs = {
             "registry": self._args["registry"],
             "repository": repository,
@@ -393,13 +290,14 @@ class ServiceImages:
             args["source"] = self._args["images_from"]
         copy = copied_image.CopiedImage(name, args, self._child)
         sources = promotion.sources if promotion else {}
-        return Wanted(
+        return Requested(
+            Supply.COPY,
             copy.reference,
             sources.get(digest, digest) if digest else "",
             copy.digest.apply(lambda copied: sources.get(copied, copied)),
         )
 
-    def _build(self, service: str) -> Wanted:
+    def _build(self, service: str) -> Requested:
         """Build the image of a service, unless the user keeps the running images."""
         name = self._make_name(service)
         build = self._model.builds[service]
@@ -423,13 +321,12 @@ class ServiceImages:
             args["after"] = self._first_builds.get(group, first)
 
         # The release record does not have the images of our own applications.
-        is_lost = self._model.name in record.BUILT_IN and not self.find_kept(service)
+        is_lost = self._model.name in record.BUILT_IN and not self._find_kept(service)
         if self._update.request.keep_images and not is_lost:
-            running = self._require_running(service)
             # An unchanged build stays in the state, so the next update need not repeat it.
             content_hash = container_image.hash_content(name, args)
             if not container_image.find_pushed_digest(name, content_hash):
-                return Wanted(running, "", "")
+                return Requested(Supply.BUILD, "", "", "")
 
         image = build_sources.declare(name, args, self._child, self._model.files)
         self._first_builds.setdefault(group, image)
@@ -439,22 +336,13 @@ class ServiceImages:
             pushed = (triggers or {}).get("content")
             return image.source if pushed == image.content_hash else pushed
 
-        return Wanted(
+        return Requested(
+            Supply.BUILD,
             image.reference,
             image.source,
             image.pushed.triggers.apply(find_source),
             is_reusable=True,
             pushed_digest=container_image.find_pushed_digest(name, image.content_hash),
-        )
-
-    def _require_running(self, service: str) -> str:
-        if running := self.find_kept(service):
-            return running
-        option = hints.current().option("KEEP_IMAGES", True)
-        raise inputs.ComponentError(
-            f"Service '{self._make_name(service)}' has no running image to keep, and "
-            f"{option} builds nothing. For a repair, leave this service out of the compose "
-            "file. To release your checkout, deploy without that option."
         )
 
     def _mirror_image(self, name: str, image: str) -> copied_image.CopiedImage | None:
@@ -500,12 +388,6 @@ class ServiceImages:
         return own_server.apply(
             lambda known: pulumi.Output.all(**login) if known == server else None
         )
-
-
-def _select(condition: pulumi.Output[bool], if_true: Any, if_false: Any) -> Any:
-    return condition.apply(
-        lambda is_true: pulumi.Output.from_input(if_true if is_true else if_false)
-    )
 
 
 def _get_written_registry(image: str) -> str:

@@ -13,16 +13,19 @@ from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import (
+    declarations,
     disk_volumes,
     host_changes,
     notices,
     placement,
     release_record,
     storage,
+    update_start,
     workloads,
 )
 from azure_swarm.engine_api import disk, homes
 from azure_swarm.providers.swarm import sdk
+from azure_swarm.releases import requests, updates
 
 Labels = Mapping[Annotated[str, validators.label], str]
 Member = dict[str, pulumi.Input[str]]
@@ -190,8 +193,8 @@ class SwarmClusterArgs(SwarmInputs):
 
     Its node gets the label `storage`.
     """
-    prepared: NotRequired[bool]
-    """Whether the caller has already edited `applications`, as `Cluster` does; default no."""
+    update: NotRequired[updates.Update]
+    """The update for which `Cluster` has already edited `applications`; default none."""
     drain_seconds: NotRequired[Annotated[int, validators.at_least(0)]]
     """How long a load balancer may keep sending connections after a host's health probes fail.
 
@@ -276,8 +279,6 @@ class SwarmCluster(pulumi.ComponentResource):
     """The host of the data disk, or None without a data disk."""
     on_disk: Mapping[str, Sequence[str]] = {}
     """The names of the volumes on the data disk, keyed by service."""
-    pull_logins: Sequence[Mapping[str, pulumi.Input[str]]] = ()
-    """The registry credentials of the `applications` that have been declared."""
     disk: sdk.AttachedDisk | None = None
     """The attached data disk, or None if volumes are stored on the hosts' local disks."""
     disk_id: pulumi.Output[str] | None = None
@@ -301,7 +302,8 @@ class SwarmCluster(pulumi.ComponentResource):
     ) -> None:
         args = inputs.normalize(f"SwarmCluster '{name}'", SwarmClusterArgs, args)
         _check(f"SwarmCluster '{name}'", args)
-        self.update = release_record.begin_update(name)
+        self.update = args.get("update") or _begin_update(name)
+        self.declared = declarations.Declarations()
         failures.prevent_later_deletes(opts.parent if opts else None)
         managers = list(args["managers"])
         workers = list(args.get("workers", ()))
@@ -408,7 +410,7 @@ class SwarmCluster(pulumi.ComponentResource):
             _wait_for_nodes(self, boots)
         )
         self.record = release_record.ReleaseRecord(
-            self, self.update, self.platform, self._joined
+            self, self.update, self.declared, self.platform, self._joined
         )
         self.register_outputs({"swarmId": self.swarm.swarm_id})
 
@@ -416,6 +418,21 @@ class SwarmCluster(pulumi.ComponentResource):
         """Return the swarm node resource of a host."""
         nodes = self._planned
         return next(node for node in nodes if node.pulumi_resource_name == host_name)
+
+    def add_disk(
+        self,
+        place: sdk.AttachedDisk,
+        host: Host,
+        services: Mapping[str, Sequence[str]],
+        disk_id: pulumi.Output[str],
+        snapshot_disk_id: pulumi.Output[str] | None,
+    ) -> None:
+        """Let the services that are declared from now on use a data disk. `VolumeDisk` calls it."""
+        self.disk = place
+        self.storage_host = host
+        self.on_disk = services
+        self.disk_id = disk_id
+        self.snapshot_disk_id = snapshot_disk_id
 
     def plan_host(self, host: Host) -> plans.HostPlan:
         """Return a host's role, size and labels in the form that placement checks need."""
@@ -502,7 +519,7 @@ class SwarmCluster(pulumi.ComponentResource):
         """Prepare the applications, and return the mounts of their services."""
         args = self._args
         models = {model.name: model for model in args.get("applications", ())}
-        if not args.get("prepared"):
+        if "update" not in args:
             planned = [self.plan_host(host) for host in hosts]
             advice = "" if self.storage_host else "give the swarm a storage_host"
             workloads.prepare(models, planned, self.defaults, self.update, advice)
@@ -510,10 +527,7 @@ class SwarmCluster(pulumi.ComponentResource):
             workloads.check_fit(models, planned, subnet_size, advice)
         self.applications = models
         self.on_disk = disk_volumes.index_volumes(models)
-        # A `ComposeStack` may yet replace a build with `images_from` or `image_digests`.
-        mounts = args.get("mounts") or workloads.collect_mounts(
-            models, self.update, copies_images=True
-        )
+        mounts = args.get("mounts") or workloads.collect_mounts(models, self.update)
         self.service_names = list(mounts)
         return mounts
 
@@ -656,6 +670,12 @@ async def _wait_for_nodes(
     urn = await cluster.urn.future()
     assert urn is not None
     return _Joined(nodes, pulumi.resource.DependencyResource(urn))
+
+
+def _begin_update(name: str) -> updates.Update:
+    update = update_start.begin(name, requests.read())
+    # A `ComposeStack` may yet replace a build with `images_from` or `image_digests`.
+    return dataclasses.replace(update, copies_images=True)
 
 
 def _check(owner: str, args: SwarmClusterArgs) -> None:

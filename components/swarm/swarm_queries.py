@@ -1,16 +1,29 @@
 """Calls the provider's functions that read the running swarm, before any service changes."""
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, Protocol
 
 import pulumi
 
-from azure_swarm import failures
-from azure_swarm.components.swarm import swarm_cluster
+from azure_swarm import defaults, failures
+from azure_swarm.providers.swarm import sdk
+from azure_swarm.releases import updates
+
+
+class Cluster(Protocol):
+    """The attributes of a `SwarmCluster` with which an application plans its services."""
+
+    provider: sdk.Provider
+    managers: list[sdk.SwarmNode]
+    update: updates.Update
+    defaults: defaults.Defaults
+    platform: str
+    follows_tags: bool
+    pins_tags: bool
 
 
 async def invoke(
-    cluster: swarm_cluster.SwarmCluster, token: str, arguments: pulumi.Inputs
+    cluster: Cluster, token: str, arguments: pulumi.Inputs
 ) -> Mapping[str, Any]:
     """Query the swarm now, and after the managers' update if the first result is empty.
 

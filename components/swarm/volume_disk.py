@@ -267,14 +267,13 @@ class VolumeDisk(pulumi.ComponentResource):
             retain_on_delete=True,
         )
         self.place = sdk.AttachedDisk(f"{name}-place", place_args, on_swarm)
-        cluster.disk = self.place
-        cluster.disk_id = managed.id
-        cluster.on_disk = services
-        cluster.storage_host = host
+        earlier_id: pulumi.Output[str] | None = None
         if "diskId" in previous:
-            disk_id = _wait_for_disk(managed, previous["diskId"])
-            cluster.snapshot_disk_id = pulumi.Output.from_input(disk_id)
+            earlier_id = pulumi.Output.from_input(
+                _wait_for_disk(managed, previous["diskId"])
+            )
             _warn_of_kept_type(name, previous["diskId"], disk_type, host.host_name)
+        cluster.add_disk(self.place, host, services, managed.id, earlier_id)
         self.register_outputs({"diskId": managed.id})
 
 
@@ -288,8 +287,8 @@ def _check_cluster(checks: inputs.Checks, args: VolumeDiskArgs) -> None:
         checks.require("services", args["services"], expected)
     if cluster.storage_host not in (None, args["host"]):
         checks.require("host", args["host"].host_name, "the swarm's storage_host")
-    for name in cluster.update.services.keys() & args.get("services", {}).keys():
-        spec: Any = cluster.update.services[name].spec
+    for name in cluster.declared.services.keys() & args.get("services", {}).keys():
+        spec: Any = cluster.declared.services[name].spec
         if not disk.follows(spec):
             checks.require("services", name, "declared after the VolumeDisk")
 
@@ -381,6 +380,7 @@ async def _list_known(
     """
     # By the time the host has joined, the program has declared its applications.
     await node.urn.future()
-    outputs = map(pulumi.Output.from_input, [*cluster.pull_logins, *given])
+    own = [login for one in cluster.declared.applications for login in one.logins]
+    outputs = map(pulumi.Output.from_input, [*own, *given])
     logins = [await login.future() for login in outputs if await login.is_known()]
     return list({login["serveraddress"]: login for login in logins if login}.values())

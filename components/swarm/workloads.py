@@ -12,13 +12,13 @@ from azure_swarm.components.swarm import (
     database_images,
     disk_volumes,
     placement,
-    release_record,
     secret_values,
     start_periods,
     storage,
     update_order,
 )
 from azure_swarm.engine_api import databases, mounts
+from azure_swarm.releases import updates
 
 Models = Mapping[str, compose.StackSpec]
 """The specs of each application's swarm objects, keyed by application name."""
@@ -28,7 +28,7 @@ def prepare(
     models: Models,
     hosts: Sequence[plans.HostPlan],
     rules: defaults.Defaults,
-    update: release_record.Update,
+    update: updates.Update,
     missing_disk: str,
 ) -> None:
     """Edit the services' volumes, update orders and health checks.
@@ -77,16 +77,12 @@ def _list_storage_risks(models: Models, missing_disk: str) -> Iterator[str]:
                 yield f"ComposeStack '{name}': service '{service}' {risk}"
 
 
-def collect_mounts(
-    models: Models, update: release_record.Update, *, copies_images: bool
-) -> dict[str, Any]:
+def collect_mounts(models: Models, update: updates.Update) -> dict[str, Any]:
     """Return the mounts by service name. The result depends on the previous state."""
     by_service = {}
     for model in models.values():
         for key, spec in model.services.items():
-            partial = database_images.extract(
-                model, key, update, copies_images=copies_images
-            )
+            partial = database_images.extract(model, key, update)
             if not present.list_specs(spec["Name"]):
                 # A new service may be a renamed service whose files are at these paths.
                 paths = model.image_volumes.by_service.get(key, ())

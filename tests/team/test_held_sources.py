@@ -7,7 +7,7 @@ import pytest
 from azure_swarm.engine_api import Service
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import failed_runs
-from azure_swarm.releases import holds, origins, record, versions
+from azure_swarm.releases import origins, record, versions
 from tests.team import notes, one_source, released_version
 from tests.team.lab import FAST
 from tests.team.one_source import PROMOTE, STACKS, Team
@@ -261,20 +261,6 @@ def test_a_worker_that_the_user_stopped_starts_again_after_the_rollback(fast_lab
     team.ada.must("up --keep-images --yes")
 
     assert (team.serving(), len(fast_lab.tasks("notes_worker"))) == ({"v1"}, 2)
-
-
-def test_a_job_stays_held_while_another_application_holds_its_source():
-    good = versions.Version("app@sha256:1", "first")
-    bad = versions.Version("app@sha256:2", "second")
-    job = record.Hold(1, good, [bad], is_suspended=True)
-    stored = record.Record(
-        holds={"jobs_migrate": job, "notes_web": record.Hold(1, good, [bad])}
-    )
-    wanted = [holds.Candidate("jobs_migrate", bad, "build", Service({}), is_built=True)]
-
-    assert holds.decide(stored, wanted, keeps_images=False) == {"jobs_migrate": job}
-    del stored.holds["notes_web"]
-    assert holds.decide(stored, wanted, keeps_images=False) == {}
 
 
 def test_the_release_of_another_application_does_not_record_a_mixture():

@@ -20,7 +20,7 @@ from azure_swarm.operate.releases import (
 from azure_swarm.operate.stack import events, passphrase, release_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-from azure_swarm.releases import holds, record, versions
+from azure_swarm.releases import record, versions
 
 
 def run(
@@ -55,7 +55,7 @@ def run(
     images = {name: version.image for name, version in current.services.items()}
     running = image_plans.list_digests(images)
     untested = promotion.list_untested(written, chosen)
-    holds.allow_retry(current)
+    current.allow_retry()
     sources = _list_sources(promoted, written)
     promotion_checks.refuse_rejected(other, other_record, current, sources)
     promotion_checks.refuse_rejected_files(other, other_record, current, projects)

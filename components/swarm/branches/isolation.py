@@ -14,7 +14,6 @@ from azure_swarm.components.swarm import (
     env_values,
     image_volumes,
     log_retention,
-    release_record,
     secret_values,
     update_order,
 )
@@ -23,7 +22,7 @@ from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import aliases, env_sources, errors
 from azure_swarm.compose.model import LocalPath
 from azure_swarm.engine_api import ApiObject, Service, automation, disk, names
-from azure_swarm.releases import record
+from azure_swarm.releases import record, updates
 from azure_swarm.sites import branches
 
 URLS_LABEL = "azure-swarm.urls"
@@ -168,7 +167,7 @@ def read(
     applications.join_proxies(models, found)
     # The stack's own preview warns of the labels that have no effect.
     update_order.apply_consents(models, hosts=())
-    update = release_record.Update(record.Record())
+    update = updates.Update(record.Record())
     applications.apply_defaults(rules, projects, models, (), engine, update)
     # This depends on the deployed stack, because a preview environment cannot prepare hosts.
     if log_retention.is_in_use((stack_specs or {}).values()):

@@ -10,13 +10,13 @@ import pulumi_docker as docker
 from azure_swarm.components.registry import container_image
 from azure_swarm.components.swarm import (
     compose_stack,
+    declarations,
     host_changes,
-    release_record,
     swarm_cluster,
 )
 from azure_swarm.components.swarm.branches import isolation
 from azure_swarm.providers.swarm import sdk
-from azure_swarm.releases import record
+from azure_swarm.releases import record, updates
 
 
 @dataclasses.dataclass(frozen=True)
@@ -50,7 +50,8 @@ class _RunningSwarm(swarm_cluster.SwarmCluster):
         self.host_change = host_changes.HostChange("swarm", {})
         self.platform = place.platform
         self.deleted_with = None
-        self.update = release_record.Update(record.Record())
+        self.update = updates.Update(record.Record())
+        self.declared = declarations.Declarations()
 
     def list_needed(
         self,

@@ -29,7 +29,6 @@ class RouteChange:
         self._model = model
         self._is_deployed = bool(present.list_specs(routing.SERVICE))
         self._recorded = _read_recorded(name)
-        cluster.update.routes = self._recorded
         data = secret_values.fill_data(model.configs["sites"]["Data"], model.outputs)
         encoded: pulumi.Output[str] = pulumi.Output.from_input(data)
         self._declared = encoded.apply(lambda text: base64.b64decode(text).decode())
@@ -87,8 +86,9 @@ class RouteChange:
         if any(service not in succeeded for service in services.values()):
             # Pulumi skips the proxies, so a rollback finds the old routes and their protection.
             return self._recorded or declared
-        update = self._cluster.update
-        declared = routing.move_ports(declared, update.kept_ports)
+        planned = self._cluster.declared.services
+        ports = {name: planned[name].planned.first.port for name in planned}
+        declared = routing.move_ports(declared, ports)
         held = await self._list_older(services)
         if not held or not (live := await self._read()):
             return declared
@@ -109,11 +109,12 @@ class RouteChange:
 
     def _refuse_removal(self, routes: str, exposed: Collection[str]) -> None:
         """End the update if it would delete a service that the kept routes use."""
-        update = self._cluster.update
-        stored = update.record
+        stored = self._cluster.update.record
         deployed = {*stored.services, *stored.unreleased, *stored.failed}
         needed = deployed & routing.list_services(routes)
-        for name in filter(present.list_specs, sorted(needed - update.services.keys())):
+        for name in filter(
+            present.list_specs, sorted(needed - self._cluster.declared.services.keys())
+        ):
             commands = env_values.make_hints()
             advice = f"deploy the code of this checkout with '{commands.make('up')}'"
             if promotion := stored.promotion:
@@ -130,15 +131,15 @@ class RouteChange:
 
         A service without a route may get requests from any routed service of its application.
         """
-        update = self._cluster.update
         older: set[str] = set()
-        for name, service in update.services.items():
+        for name, service in self._cluster.declared.services.items():
             siblings = record.select(
                 dict.fromkeys(routed), record.get_application(name)
             )
-            if service.is_job or not siblings:
+            if service.planned.candidate.spec.is_job or not siblings:
                 continue
-            is_kept = name in update.with_earlier_code or await service.is_held.future()
+            plan = await service.get_plan()
+            is_kept = plan.has_older_code or plan.hold
             if is_kept or not await failures.list_succeeded([service.resource]):
                 older.update([name] if name in routed else siblings)
         return older
@@ -168,6 +169,11 @@ def list_leaving(name: str, routes: sites.Routes) -> set[str]:
         if route.hosts & hosts:
             used |= routing.list_services(json.dumps([route.backend, route.steps]))
     return used.difference(routes.services)
+
+
+def index_recorded_ports(name: str) -> dict[str, str]:
+    """Return each service's backend ports in the previous state of a `Sites` component."""
+    return routing.index_ports(_read_recorded(name))
 
 
 def _read_recorded(name: str) -> str:

@@ -178,7 +178,11 @@ def make_model(**parts: Any) -> compose.StackSpec:
         "warnings": [],
         "services": {"web": make_service()},
     }
-    return compose.StackSpec(**{**empty, **parts})
+    model = compose.StackSpec(**{**empty, **parts})
+    for key, spec in model.services.items():
+        if spec["Name"] == "shop_web":
+            spec["Name"] = f"shop_{key}"
+    return model
 
 
 def make_object(name: str, **fields: Any) -> dict[str, Any]:

@@ -3,7 +3,7 @@
 import pytest
 
 from azure_swarm.components import options
-from azure_swarm.components.swarm import requirements
+from azure_swarm.components.swarm.scopes import requirements
 
 
 def make_hash(group):

@@ -7,7 +7,9 @@ import pytest
 from azure_swarm.components import inputs, last_update, options
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import applications, compose_stack
+from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.engine_api import automation
+from azure_swarm.releases import record, updates
 
 _NIGHTLY = {"swarm.cronjob.enable": "true", "swarm.cronjob.schedule": "0 3 * * *"}
 _RANGE = {"azure-swarm.replicas": "1-20"}
@@ -23,7 +25,14 @@ def _write(folder, deploy, **keys):
 
 def _read(file, **host_options):
     hosts = options.HostOptions(**host_options)
-    return applications.read({"app": file}, _PLAN, hosts, allow_outside=False)
+    return applications.read(
+        {"app": file},
+        _PLAN,
+        hosts,
+        updates.Update(record.Record()),
+        allow_outside=False,
+        site_options=built_in.SiteOptions(),
+    )
 
 
 @pytest.mark.parametrize(

@@ -339,8 +339,9 @@ def test_an_even_or_too_large_number_of_managers_is_refused(managers):
             "every input must be one of address_pool, allow_data_loss, applications, "
             "autolock, data_path_port, defaults_version, drain_seconds, "
             "drained, labels, managers, max_unavailable, mounts, moving_volumes, "
-            "prepared, readiness, ready_seconds, registry_authorities, "
-            "resolve_image, storage_host, subnet_size, token_rotation, workers; got 'hosts'.",
+            "readiness, ready_seconds, registry_authorities, "
+            "resolve_image, storage_host, subnet_size, token_rotation, update, workers; "
+            "got 'hosts'.",
         ),
     ],
 )

@@ -4,24 +4,20 @@ import base64
 import collections
 import dataclasses
 import json
-from collections.abc import Collection, Iterable, Mapping
-from typing import Any, NoReturn
+from collections.abc import Collection, Mapping
+from typing import Any
 
 from azure_swarm import sites
 from azure_swarm.boot import automation as host_automation
-from azure_swarm.components import inputs
-from azure_swarm.components.host import present
 from azure_swarm.components.swarm import (
     applications,
     compose_stack,
-    env_values,
     forwarding,
     readiness,
-    release_record,
 )
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import Service, automation, mounts
-from azure_swarm.releases import baselines, record, requests, versions
+from azure_swarm.releases import baselines, record, updates, versions
 from azure_swarm.sites import routes
 
 # These arguments of a `Cluster` take effect through the applications' own resources.
@@ -83,75 +79,45 @@ def make_baseline(
     )
 
 
-def find_baseline(swarm: str, settings: Mapping[str, Any]) -> baselines.Baseline | None:
-    """For `up APPLICATION`, return the inputs of shared resources at the last full `up`.
-
-    Return None during an `up` of the whole stack. Raise a `ComponentError` if no inputs were
-    recorded, or if the arguments of the `Cluster` have changed since then.
-    """
-    if not requests.read().application:
-        return None
-    baseline = release_record.read_record(swarm).baseline
-    if baseline is None:
-        _refuse(f"no full update has completed with the current settings of '{swarm}'")
-    if changed := baselines.list_changes(baseline.settings, _hash_settings(settings)):
-        _refuse(
-            f"these settings differ from the last full update: {', '.join(changed)}"
-        )
-    return baseline
+def list_changed_settings(
+    baseline: baselines.Baseline, settings: Mapping[str, Any]
+) -> list[str]:
+    """List the arguments of a `Cluster` that have changed since the last full `up`."""
+    return baselines.list_changes(baseline.settings, _hash_settings(settings))
 
 
-def has_same_hosts(swarm: str, settings: Mapping[str, Any]) -> bool:
+def has_same_hosts(update: updates.Update, settings: Mapping[str, Any]) -> bool:
     """True if the arguments that specify a cluster's VMs are those of the last full `up`."""
-    baseline = release_record.read_record(swarm).baseline
-    if baseline is None:
-        return False
-    changed = baselines.list_changes(baseline.settings, _hash_settings(settings))
-    return _HOST_SETTINGS.isdisjoint(changed)
+    baseline = update.record.baseline
+    return bool(
+        baseline
+        and _HOST_SETTINGS.isdisjoint(list_changed_settings(baseline, settings))
+    )
 
 
-def check_hosts(names: Iterable[str]) -> None:
-    """Raise a `ComponentError` if a host is not deployed.
-
-    Pulumi updates providers despite `--target`, so the swarm provider would use that host.
-    """
-    if missing := [name for name in names if not present.has_machine(name)]:
-        _refuse(f"only a full update can create the hosts {', '.join(missing)}")
-
-
-def check_application(
+def find_obstacle(
     baseline: baselines.Baseline,
     parsed: applications.Applications,
     name: str,
-) -> None:
-    """Raise a `ComponentError` if an application needs a change of any shared resource."""
+) -> str:
+    """Return why an application needs a change of a shared resource, or an empty string."""
     deployed = {one for one in baseline.services if record.get_application(one) == name}
     if name not in parsed.models:
-        if deployed:
-            _refuse("the setting applications no longer lists it")
-        return
+        return "the setting applications no longer lists it" if deployed else ""
 
     # Pulumi would silently keep a service that a lock or the backup schedule depends on.
     if removed := deployed - {f"{name}_{key}" for key in parsed.models[name].services}:
-        _refuse(f"only a full update can remove {', '.join(sorted(removed))}")
+        return f"only a full update can remove {', '.join(sorted(removed))}"
 
     required = _hash_requirements(parsed, name, baseline.external)
     changed = baselines.list_changes(baseline.requirements.get(name, {}), required)
     if not changed and not _hash_routes(parsed.routes).issubset(baseline.routes):
         changed = ["routes"]
-    if changed:
-        _refuse(
-            f"its {' and '.join(changed)} differ from the last full update, "
-            "which affects resources that all applications share"
-        )
-
-
-def _refuse(reason: str) -> NoReturn:
-    """Raise the `ComponentError` that refuses `up APPLICATION`."""
-    raise inputs.ComponentError(
-        f"Application '{requests.read().application}' cannot be released alone, because "
-        f"{reason}. Nothing was changed. Undo that change, or deploy all applications "
-        f"from an up-to-date checkout with '{env_values.make_hints().make('up')}'."
+    if not changed:
+        return ""
+    return (
+        f"its {' and '.join(changed)} differ from the last full update, "
+        "which affects resources that all applications share"
     )
 
 

@@ -1,0 +1,147 @@
+"""Words the planner's reasons as warnings and refusals, with the command that helps."""
+
+from collections.abc import Mapping
+
+from azure_swarm import hints
+from azure_swarm.engine_api import one_off_jobs
+from azure_swarm.releases import holds, record, updates
+from azure_swarm.releases.plans import Candidate, Plan, Reason
+
+_TEXTS = {
+    Reason.ROLLBACK_UNFINISHED: (
+        "Service '{name}' keeps its image, so its rollback is unfinished. To deploy a complete "
+        "release, run '{deploy}'."
+    ),
+    Reason.PORT_KEPT: (
+        "Service '{name}' keeps its backend port, because its code may be older than its compose "
+        "file. The port changes when '{release}' deploys the matching code."
+    ),
+    Reason.WORKING_VALUES: "Service '{name}' is recreated with its last working {subject}.",
+    Reason.UNTESTED_VALUES: (
+        "Service '{name}' keeps its image, but gets values that may belong to the failed update: "
+        "{subject}."
+    ),
+    Reason.NO_IMAGE_TO_KEEP: (
+        "Service '{name}' has no running image to keep, and {keep_images} builds nothing. For a "
+        "repair, leave this service out of the compose file. To release your checkout, deploy "
+        "without that option."
+    ),
+    Reason.NOT_IN_PROMOTION: (
+        "Service '{subject}' has no image in the promoted release {promotion.release} of stack "
+        "{promotion.stack}. Promote a release that has this service, or deploy from a commit that "
+        "does not have it."
+    ),
+    Reason.PROMOTION_UNFINISHED: (
+        "Service '{name}' has no running image to keep, because its deployment did not finish. "
+        "Run '{deploy}', or deploy from a commit that does not have this service."
+    ),
+    Reason.NEEDED_BY_NEW_SERVICE: (
+        "Service '{subject}' would start without the job '{name}', which does not run in this "
+        "update. For a repair, leave that service out of the compose file."
+    ),
+    Reason.STATE_OUTDATED: (
+        "Service '{subject}' is rolled back, but the state does not have its running image. Run "
+        "'{refresh}', and repeat this update."
+    ),
+}
+_SUSPENSIONS = {
+    Reason.STILL_SUSPENDED: "it has no replicas now, and this update keeps the images",
+    Reason.MAY_HAVE_RUN_NEWER: "an unfinished update may have run an unreleased version of it",
+}
+
+
+class Explainer:
+    """Explains the plans of one application."""
+
+    def __init__(
+        self, update: updates.Update, plans: Mapping[str, Plan], commands: hints.Hints
+    ) -> None:
+        self._update = update
+        self._stored = update.record
+        self._plans = plans
+        self._commands = commands
+
+    def explain(self, service: Candidate, reason: Reason, subject: str) -> str:
+        """Return the message for one reason of a service's plan; empty if it needs none."""
+        name = service.name
+        if reason in _SUSPENSIONS:
+            return self._explain_suspension(service, _SUSPENSIONS[reason])
+        if reason is Reason.ROLLBACK_CONTINUES:
+            return self._explain_rollback(service)
+        if reason is Reason.ROLLBACK_ENDS:
+            is_any = holds.ends_with_any_fix({name: self._stored.holds[name]})
+            cause = "application" if is_any else "source"
+            return f"The rollback of service '{name}' ends, because its {cause} has changed."
+        if reason is Reason.NEEDS_ROLLED_BACK_JOB:
+            return (
+                f"Service '{name}' would get a new image without '{subject}', which it depends "
+                f"on, and which is rolled back. Fix or revert that job. {self._advise(subject)}"
+            )
+
+        promotion = self._stored.promotion
+        deploy = self._stored.suggest_deployment(self._commands)
+        is_promoted = promotion and promotion.is_complete
+        return _TEXTS[reason].format(
+            name=name,
+            subject=subject,
+            promotion=promotion,
+            deploy=deploy,
+            release=self._commands.promote(promotion.stack)
+            if promotion and is_promoted
+            else deploy,
+            refresh=self._commands.make("refresh"),
+            keep_images=self._commands.option("KEEP_IMAGES", True),
+        )
+
+    def _explain_suspension(self, job: Candidate, cause: str) -> str:
+        if one_off_jobs.has_no_replicas(job.spec):
+            return ""
+        if job.spec.is_on_every_node:
+            return f"Job '{job.name}' is global, so it cannot get zero replicas, although {cause}."
+        release = self._stored.promotion.release if self._stored.promotion else 0
+        application = self._update.request.application
+        command = self._stored.suggest_deployment(self._commands, release, application)
+        return (
+            f"Job '{job.name}' gets zero replicas, because {cause}. To run the job, run "
+            f"'{command}'. First check that the version that this command deploys is not older "
+            "than your data."
+        )
+
+    def _explain_rollback(self, service: Candidate) -> str:
+        name = service.name
+        hold = self._get_hold(name)
+        state = f"stays rolled back to release {hold.release}"
+        if hold.is_suspended and not service.spec.is_on_every_node:
+            state = "is rolled back, and does not run"
+        elif name not in self._stored.holds:
+            state = f"has a source that is rolled back, and gets the code of release {hold.release}"
+        end = "its source changes"
+        if hold.is_retriable:
+            end = "the failed update is repeated"
+        elif not service.version.source and not self._update.keeps_images:
+            end = "you lift the rollback"
+        text = f"Service '{name}' {state} until {end}. {self._advise(name)}"
+        release = self._stored.find(hold.release) or self._stored
+        if not hold.is_suspended and name not in release.services:
+            text += " If it cannot run on that code, set its replicas to 0 until then."
+        return text
+
+    def _advise(self, name: str) -> str:
+        """Return a sentence on how to deploy the version that a service's rollback rejects."""
+        if self._get_hold(name).is_retriable:
+            return (
+                f"To retry it, run '{self._stored.suggest_deployment(self._commands)}'."
+            )
+        command = self._commands.make("rollback", LIFT=True, SERVICE=name)
+        if name not in self._stored.holds:
+            # This update extends the hold, and may rename the service that has it on record.
+            application = record.get_application(name)
+            command = self._commands.make(
+                "rollback", LIFT=True, APPLICATION=application
+            )
+        return f"To deploy it anyway, first run '{command}'."
+
+    def _get_hold(self, name: str) -> record.Hold:
+        hold = self._plans[name].hold
+        assert hold is not None
+        return hold

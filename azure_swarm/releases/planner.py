@@ -1,0 +1,359 @@
+"""Decides what each service of an application runs: its image, values, replicas and port.
+
+`plan` is the first step, and decides before any resource is declared. `settle` and `choose_build`
+are the second step, for the answers that exist only after a repair of the swarm or a build.
+docs/adr/releases.md defines the terms, and tests/unit/releases/planner has a file for each case.
+"""
+
+import collections
+import dataclasses
+from collections.abc import Collection, Mapping
+
+from azure_swarm.engine_api import automation, one_off_jobs
+from azure_swarm.releases import backend_ports, holds, record, updates, versions
+from azure_swarm.releases.plans import (
+    Answers,
+    Candidate,
+    Plan,
+    Questions,
+    Reason,
+    Reasons,
+    State,
+    Supply,
+)
+
+
+@dataclasses.dataclass(frozen=True)
+class Situation:
+    """The record, the request, and the requested and deployed services of one application."""
+
+    update: updates.Update
+    services: Mapping[str, Candidate]
+    platform: str = ""
+    """The platform of the hosts."""
+    configs: versions.Configs = dataclasses.field(default_factory=dict)
+    """The requested configs, by reference such as `config:shop_a`."""
+    secrets: Mapping[str, str] = dataclasses.field(default_factory=dict, repr=False)
+    """The known values of the placeholders in specs and configs."""
+
+    def find_kept(self, name: str) -> str:
+        """Return the image that a service would keep; empty unless the update keeps the images."""
+        return self.update.find_kept(name, self.services[name].deployed)
+
+
+def plan(situation: Situation) -> dict[str, Plan]:
+    """Return the plan of each service.
+
+    A service gets what it requests, unless it is rolled back or the update keeps the images.
+    """
+    update = situation.update
+    held = holds.decide(update, situation.services.values())
+    tags = {} if update.keeps_images else _index_ending_tags(situation, held)
+    return {
+        name: _plan_service(situation, service, held, tags.get(name, {}))
+        for name, service in situation.services.items()
+    }
+
+
+def _plan_service(
+    situation: Situation,
+    service: Candidate,
+    held: holds.Holds,
+    tags: Mapping[str, set[str]],
+) -> Plan:
+    update = situation.update
+    hold = held.get(service.name)
+    state, image, running = _choose_image(situation, service, hold)
+    has_older_code = state is not State.ROLLED_BACK and _has_older_code(update, service)
+    if has_older_code and state is State.REQUESTED:
+        state = State.PROMOTED
+
+    values: versions.Parts = {}
+    reasons = _list_refusals(situation, service, held)
+    if hold and state is State.ROLLED_BACK:
+        values = hold.list_parts(service.version)
+        is_older = hold.replaces_image or _has_older_code(update, service)
+        keeps_port = is_older and not tags and versions.BACKEND_PORT not in values
+        port = _find_older_port(situation, service, hold) if keeps_port else ""
+    else:
+        port = _find_older_port(situation, service, None) if has_older_code else ""
+    if port:
+        values = {**values, versions.BACKEND_PORT: port}
+        reasons[Reason.PORT_KEPT] = ""
+
+    if has_older_code and update.keeps_images and service.name in update.record.failed:
+        working = update.record.list_working(service.name)[0]
+        if changed := working.list_restorable(service.version):
+            # A service that still exists gets the requested values, which may be its fix.
+            is_lost = not service.deployed.source
+            values = {**values, **changed} if is_lost else values
+            reason = Reason.WORKING_VALUES if is_lost else Reason.UNTESTED_VALUES
+            reasons[reason] = ", ".join(sorted(changed))
+
+    if hold:
+        is_restored = state is State.ROLLED_BACK
+        reason = (
+            Reason.ROLLBACK_CONTINUES if is_restored else Reason.ROLLBACK_UNFINISHED
+        )
+        reasons[reason] = ""
+    elif service.name in update.record.holds:
+        reasons[Reason.ROLLBACK_ENDS] = ""
+
+    # A job's rollback may have been lifted, but the job still has the older image.
+    is_idle = update.keeps_images and _is_suspended_now(update.record, service)
+    waiting = _find_waiting(situation, service, held) if update.keeps_images else ""
+    if is_idle and not hold:
+        reasons |= _explain_suspension(Reason.STILL_SUSPENDED, waiting)
+    is_kept_job = running == service.name and _runs_in_update(service)
+    return Plan(
+        state=state,
+        image=image,
+        values=values,
+        is_suspended=is_idle or bool(hold and hold.is_suspended),
+        reasons=reasons,
+        hold=hold,
+        has_older_code=has_older_code,
+        reusable=_find_reusable(situation, service),
+        questions=Questions(
+            running, is_kept_job and not (is_idle or hold), waiting, tags
+        ),
+    )
+
+
+def _choose_image(
+    situation: Situation, service: Candidate, hold: record.Hold | None
+) -> tuple[State, str, str]:
+    """Return a service's state and image, and the service whose running image that is."""
+    kept = situation.find_kept(service.name)
+    # A rollback leaves the rejected image in a job's spec, so a job must not keep it.
+    if hold and (not kept or service.spec.is_job or hold.is_suspended):
+        return State.ROLLED_BACK, hold.target.image, ""
+    if hold and versions.is_same_image(kept, hold.target.image):
+        return State.ROLLED_BACK, kept, service.name
+    # A new service keeps the image of the service whose build it shares.
+    for name in (service.name, service.builder):
+        if kept := situation.find_kept(name):
+            return State.KEPT, kept, name
+    return State.REQUESTED, "", ""
+
+
+def _has_older_code(update: updates.Update, service: Candidate) -> bool:
+    """True if a service keeps code that has worked, but may be older than its compose file."""
+    working = update.record.list_working(service.name)
+    if not working:
+        return False
+    if promotion := update.request.promotion:
+        return service.is_built and service.name in promotion.tested_ports
+    is_unchanged = working[0].has_source(service.version.source)
+    return update.keeps_images or (
+        service.is_built and update.was_promoted and is_unchanged
+    )
+
+
+def _find_older_port(
+    situation: Situation, service: Candidate, hold: record.Hold | None
+) -> str:
+    """Return the deployed backend port if older code needs it instead of the requested port."""
+    update = situation.update
+    port = service.deployed.backend_ports or update.routed_ports.get(service.name, "")
+    tested = port
+    requested = versions.split(service.spec.source, situation.configs)
+    if hold:
+        tested = hold.target.backend_ports
+        requested |= hold.list_parts(service.version)
+    elif update.request.promotion:
+        tested = update.request.promotion.tested_ports[service.name]
+    deployed = versions.split(service.deployed.source, {})
+    for working in update.record.list_working(service.name)[:1]:
+        deployed |= working.values
+
+    before = backend_ports.Listener(port, deployed)
+    after = backend_ports.Listener(service.version.backend_ports, requested)
+    return (
+        port
+        if backend_ports.must_stay(before, after, tested, situation.secrets)
+        else ""
+    )
+
+
+def _find_reusable(situation: Situation, service: Candidate) -> str:
+    """Return the last working image whose source and platform are the requested ones."""
+    stored = situation.update.record
+    if service.is_reusable and stored.platform in ("", situation.platform):
+        for version in stored.list_working(service.name):
+            if version.has_content(service.version.source):
+                return version.image
+    return ""
+
+
+def _runs_in_update(service: Candidate) -> bool:
+    """True for a one-off job that an update starts, unless it is suspended."""
+    is_job = one_off_jobs.is_declared(service.spec) and not service.spec.backend_ports
+    return is_job and not automation.find_schedule(service.spec.source)
+
+
+def _is_suspended_now(stored: record.Record, service: Candidate) -> bool:
+    """True for a job that has zero replicas, although the user has not changed their number."""
+    recorded = stored.services.get(service.name)
+    if recorded and "replicas" in recorded.list_changes(service.version):
+        return False
+    is_idle = service.deployed.image and one_off_jobs.has_no_replicas(service.deployed)
+    return service.spec.may_end and bool(is_idle)
+
+
+def _find_waiting(situation: Situation, job: Candidate, held: holds.Holds) -> str:
+    """Return a service that depends on a job, and starts with a new, pulled image."""
+    for name, service in situation.services.items():
+        if job.name in service.needs and not (
+            service.is_built or name in held or situation.find_kept(name)
+        ):
+            return name
+    return ""
+
+
+def _explain_suspension(reason: Reason, waiting: str) -> Reasons:
+    """Return the reason for suspending a job, or a refusal if a new service is waiting for it."""
+    return {Reason.NEEDED_BY_NEW_SERVICE: waiting} if waiting else {reason: ""}
+
+
+def _list_refusals(
+    situation: Situation, service: Candidate, held: holds.Holds
+) -> Reasons:
+    """List the reasons why a service has no image that it may run."""
+    update = situation.update
+    stored = update.record
+    source = service.version.source
+    has_image = service.builder != service.name or situation.find_kept(service.name)
+    if service.supply is Supply.COPY and stored.promotion:
+        if not source:
+            return {Reason.NOT_IN_PROMOTION: service.builder}
+        is_new = stored.services and service.name not in stored.services
+        if (
+            is_new
+            and update.keeps_images
+            and not (has_image or stored.promotion.is_complete)
+        ):
+            return {Reason.PROMOTION_UNFINISHED: ""}
+    # The record does not have the images of our own applications, so a new swarm builds them.
+    is_own = record.get_application(service.name) in record.BUILT_IN
+    if (
+        service.supply is Supply.BUILD
+        and update.request.keep_images
+        and not (has_image or is_own)
+    ):
+        return {Reason.NO_IMAGE_TO_KEEP: ""}
+
+    is_known = any(one.has_source(source) for one in stored.list_working(service.name))
+    if source and not (update.keeps_images or is_known or service.name in held):
+        # New code must not start without a migration that has never succeeded.
+        for job in held.keys() & service.needs:
+            if held[job].is_suspended and not holds.has_succeeded(
+                stored, job, held[job]
+            ):
+                return {Reason.NEEDS_ROLLED_BACK_JOB: job}
+    return {}
+
+
+def _index_ending_tags(
+    situation: Situation, held: holds.Holds
+) -> dict[str, dict[str, set[str]]]:
+    """Return the `Questions.tags` of each service whose rollback a moved tag may end."""
+    groups: dict[str, holds.Holds] = collections.defaultdict(dict)
+    for name, hold in held.items():
+        groups[situation.services[name].group][name] = hold
+
+    tags = {}
+    for group in groups.values():
+        # Restored values are declared before any tag is resolved, so a moved tag cannot end them.
+        if not any(hold.restores_values for hold in group.values()):
+            for name, hold in group.items():
+                if situation.services[name].follows_tag:
+                    tags[name] = {version.digest for version in hold.rejected}
+        elif holds.ends_with_any_fix(group):
+            return {}
+
+    ending = {name: {name: tags[name]} for name in tags}
+    for group in filter(holds.ends_with_any_fix, groups.values()):
+        ending |= dict.fromkeys(group, tags)
+    return ending
+
+
+def settle(situation: Situation, name: str, first: Plan, answers: Answers) -> Plan:
+    """Return a service's final plan, given the answers to the questions of its first plan."""
+    stored = situation.update.record
+    service = situation.services[name]
+    questions = first.questions
+    final = dataclasses.replace(first, questions=Questions())
+
+    if any(
+        _has_moved(answers.digests[one], questions.tags[one]) for one in questions.tags
+    ):
+        reasons = {Reason.ROLLBACK_ENDS: ""} if name in stored.holds else {}
+        return dataclasses.replace(
+            final,
+            state=State.REQUESTED,
+            image="",
+            is_suspended=False,
+            reasons=reasons,
+            hold=None,
+        )
+
+    # A killed update and plain Pulumi record no outcome, so the swarm may correct the state.
+    final = dataclasses.replace(final, image=answers.image or first.image)
+    is_corrected = not versions.is_same_image(final.image, first.image)
+    if is_corrected and questions.running in stored.holds:
+        # The service's values and port were chosen for the image in the state.
+        return dataclasses.replace(
+            final, reasons={Reason.STATE_OUTDATED: questions.running}
+        )
+
+    # An older migration may fail on the schema that a newer one has left.
+    if questions.has_run_newer and _may_have_run_newer(
+        stored, service, final.image, answers
+    ):
+        reasons = _explain_suspension(Reason.MAY_HAVE_RUN_NEWER, questions.waiting)
+        return dataclasses.replace(
+            final, is_suspended=True, reasons=first.reasons | reasons
+        )
+    return final
+
+
+def _has_moved(digest: str, rejected: Collection[str]) -> bool:
+    """True if a tag is known to have another digest than those that were rolled back."""
+    return bool(digest) and digest not in rejected and "" not in rejected
+
+
+def _may_have_run_newer(
+    stored: record.Record, job: Candidate, image: str, answers: Answers
+) -> bool:
+    """True if an unfinished update may have run a job with a newer image or newer values."""
+    working = stored.list_working(job.name)
+    failed = answers.failed_image
+    if failed is None and job.name in stored.failed:
+        failed = job.deployed.image
+
+    if not job.deployed.image:
+        # A lost swarm has no tasks to ask.
+        if job.name in stored.tried_newer:
+            return True
+    elif failed:
+        has_never_worked = stored.releases and not working
+        if has_never_worked or not versions.is_same_image(image, failed):
+            return True
+    if not working:
+        return False
+
+    # Only the state has the values of a killed update. The values of a failed run may be corrected.
+    last = working[0] if failed else answers.deployed or working[0]
+    unreleased = last.list_changed_values(working[-1])
+    # Nothing shows whether the unreleased or the requested value is newer.
+    return bool(unreleased & last.list_changed_values(answers.requested or job.version))
+
+
+def choose_build(final: Plan, built: str, *, is_forced: bool, is_missing: bool) -> str:
+    """Return the image of a requested build, once it exists.
+
+    Another machine builds the same source to another digest, which is no reason for a restart. So
+    the reusable image stays, unless the user has forced the build or the registry has lost it.
+    """
+    return built if is_forced or is_missing else final.reusable

@@ -1,0 +1,1 @@
+"""The steps in which an `up` of the whole stack and `up APPLICATION` differ."""

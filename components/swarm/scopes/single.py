@@ -1,0 +1,156 @@
+"""Deploys one application, and takes all else from the previous state (docs/adr/releases.md)."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, NoReturn
+
+import pulumi
+
+from azure_swarm import sites
+from azure_swarm.components import inputs
+from azure_swarm.components.host import present
+from azure_swarm.components.swarm import (
+    applications,
+    compose_stack,
+    env_values,
+    exposure,
+    forwarding,
+    port_lists,
+    readiness,
+    running_applications,
+    swarm_cluster,
+)
+from azure_swarm.components.swarm.scopes import full, requirements
+from azure_swarm.engine_api import Service
+from azure_swarm.releases import record, updates
+
+
+class ApplicationUpdate(full.FullUpdate):
+    """An `up APPLICATION`, which raises a `ComponentError` if a shared resource must change."""
+
+    changes_routes = False
+
+    def __init__(
+        self, prefix: str, args: Mapping[str, Any], update: updates.Update
+    ) -> None:
+        super().__init__(prefix, args, update)
+        self._swarm = f"{prefix}swarm"
+        self.paths = {
+            name: paths
+            for name, paths in self.paths.items()
+            if not update.request.skips(self._swarm, name)
+        }
+        if update.record.baseline is None:
+            self._refuse(
+                f"no full update has completed with the current settings of '{self._swarm}'"
+            )
+        self._baseline = update.record.baseline
+        self._deployed = set(map(record.get_application, self._baseline.services))
+        if changed := requirements.list_changed_settings(self._baseline, args):
+            self._refuse(
+                f"these settings differ from the last full update: {', '.join(changed)}"
+            )
+
+    def plan_ports(
+        self, parsed: applications.Applications
+    ) -> tuple[forwarding.Forwarding, readiness.Plan]:
+        """Describe the deployed load balancer, and warn of the public databases behind it."""
+        request = self._update.request
+        obstacle = requirements.find_obstacle(
+            self._baseline, parsed, request.application
+        )
+        if obstacle and request.covers(self._swarm):
+            self._refuse(obstacle)
+        deployed = forwarding.Forwarding(
+            pool=[host.name for host in parsed.plan],
+            tcp_ports=self._baseline.tcp_ports,
+            udp_ports=self._baseline.udp_ports,
+            udp_probes={},
+            notes=(),
+            warnings=(),
+            held_udp_ports=sorted(
+                present.list_held_udp_ports(f"{self._prefix}net", (), ())
+            ),
+            is_restricted=bool(self._network.client_networks),
+        )
+
+        kept: list[Service] = []
+        for name in sorted(self._deployed):
+            kept += running_applications.index_services(self._prefix + name).values()
+        before = port_lists.read_list(self._baseline.tcp_ports)
+        exposed = exposure.Exposure({}, deployed, self._public_ports, before, kept)
+        for warning in exposed.list_dangers():
+            pulumi.warn(warning)
+        return deployed, readiness.Plan()
+
+    def check_hosts(self, names: Sequence[str]) -> None:
+        """Refuse a new host. Pulumi updates providers despite `--target`, so they would use it."""
+        if missing := [name for name in names if not present.has_machine(name)]:
+            self._refuse(
+                f"only a full update can create the hosts {', '.join(missing)}"
+            )
+
+    def list_before_services(
+        self, disk: pulumi.Resource | None
+    ) -> list[pulumi.Resource]:
+        """List the data disk, which Pulumi must see before it keeps the skipped services on it."""
+        return [disk] if disk else []
+
+    def declare_skipped(
+        self, swarm: swarm_cluster.SwarmCluster, opts: pulumi.ResourceOptions
+    ) -> dict[str, compose_stack.ComposeStack]:
+        """Declare an empty component for each other application, including the proxies."""
+        proxies = {sites.APPLICATION} if self._sites.sites else set()
+        stacks = {}
+        for name in sorted((self._deployed | proxies) - self.paths.keys()):
+            args: compose_stack.ComposeStackArgs = {
+                "cluster": swarm,
+                "model": running_applications.make_empty_model(name),
+            }
+            stacks[name] = compose_stack.ComposeStack(
+                f"{self._prefix}{name}", args, opts
+            )
+        return stacks
+
+    def note_baseline(self, *_: object) -> None:
+        """Leave the baseline of the last full update."""
+
+    def list_before_lock(
+        self,
+        swarm: swarm_cluster.SwarmCluster,
+        declared: Sequence[pulumi.Resource],
+        dependents: Sequence[pulumi.Resource],
+    ) -> pulumi.Input[Sequence[pulumi.Resource]]:
+        """List all resources once they have succeeded. After a failure, end the program."""
+        return pulumi.Output.from_input(swarm.record.stop_after_failure(declared))
+
+    def finish(self, cluster_lock: pulumi.Resource) -> None:
+        """Register the resources that the program declares after the cluster one at a time."""
+        running_applications.register_serially_after(cluster_lock)
+
+    def complete_outputs(self, outputs: Mapping[str, Any]) -> Mapping[str, Any]:
+        """Take the other applications' part from the outputs of the last successful update.
+
+        After a failed release, the services' state differs from those outputs.
+        """
+        previous = running_applications.read_stack_outputs()
+        released = {name: outputs["stacks"][name] for name in self.paths}
+        images = dict(outputs["images"])
+        for service, image in previous.get("images", {}).items():
+            if (
+                record.get_application(service.removeprefix(self._prefix))
+                not in released
+            ):
+                images[service] = image
+        return {
+            "ingress": previous.get("ingress", outputs["ingress"]),
+            "sites": previous.get("sites", []),
+            "stacks": previous.get("stacks", outputs["stacks"]) | released,
+            "images": images,
+        }
+
+    def _refuse(self, reason: str) -> NoReturn:
+        raise inputs.ComponentError(
+            f"Application '{self._update.request.application}' cannot be released alone, because "
+            f"{reason}. Nothing was changed. Undo that change, or deploy all applications "
+            f"from an up-to-date checkout with '{env_values.make_hints().make('up')}'."
+        )

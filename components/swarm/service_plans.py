@@ -1,0 +1,220 @@
+"""Gathers the planner's inputs for a `ComposeStack`, and answers the planner's questions.
+
+The result depends on the previous state.
+"""
+
+import dataclasses
+from collections.abc import Mapping
+from typing import Any
+
+import pulumi
+
+from azure_swarm import compose, failures
+from azure_swarm.components import inputs, last_update
+from azure_swarm.components.swarm import (
+    env_values,
+    secret_values,
+    service_images,
+    swarm_queries,
+)
+from azure_swarm.compose import secret_texts
+from azure_swarm.engine_api import Service, names
+from azure_swarm.providers.swarm import sdk
+from azure_swarm.releases import explanations, planner, plans, versions
+
+
+@dataclasses.dataclass(frozen=True)
+class Planned:
+    """A service's request and plans."""
+
+    candidate: plans.Candidate
+    requested: service_images.Requested
+    secret_parts: set[str]
+    first: plans.Plan
+    final: inputs.OrOutput[plans.Plan]
+    """An output if the first plan has questions."""
+
+
+class ServicePlans:
+    """Plans the services of one application. Raises a `ComponentError` if the planner refuses."""
+
+    def __init__(
+        self,
+        stack: pulumi.Resource,
+        model: compose.StackSpec,
+        cluster: swarm_queries.Cluster,
+        images: service_images.ServiceImages,
+        configs: versions.Configs,
+    ) -> None:
+        self._stack = stack
+        self._model = model
+        self._cluster = cluster
+        self._images = images
+        self._configs = configs
+        self._running: dict[str, pulumi.Output[Mapping[str, str]]] = {}
+        keys = {spec["Name"]: key for key, spec in model.services.items()}
+        self._requested = {name: images.declare(key) for name, key in keys.items()}
+        secret_parts = {name: self._list_secret_parts(keys[name]) for name in keys}
+        services = {
+            name: self._describe(keys[name], secret_parts[name]) for name in keys
+        }
+        secrets = {
+            key: text for key, text in model.outputs.items() if isinstance(text, str)
+        }
+        self._situation = planner.Situation(
+            cluster.update, services, cluster.platform, configs, secrets
+        )
+
+        first = planner.plan(self._situation)
+        self._explainer = explanations.Explainer(
+            cluster.update, first, env_values.make_hints()
+        )
+        for name in keys:
+            if refusal := self._find_refusal(name, first[name]):
+                raise inputs.ComponentError(refusal)
+        self.by_key = {
+            key: Planned(
+                services[name],
+                self._requested[name],
+                secret_parts[name],
+                first[name],
+                self._settle(name, first[name]),
+            )
+            for name, key in keys.items()
+        }
+        """The services, by their names in the compose file."""
+
+    def _list_secret_parts(self, key: str) -> set[str]:
+        spec = self._model.services[key]
+        parts = versions.list_secret_parts(spec, self._configs, secret_texts.is_secret)
+        if any("configId" in config for config in self._configs.values()):
+            # The state does not show which configs of other applications contain secret values.
+            for version in self._cluster.update.record.list_working(spec["Name"]):
+                parts |= version.hashes.keys() - version.values.keys()
+        return parts
+
+    def _describe(self, key: str, secret_parts: set[str]) -> plans.Candidate:
+        specs = self._model.services
+        requested = self._requested[specs[key]["Name"]]
+        version = versions.make_version(specs[key], self._configs, secret_parts)
+        needs = specs.keys() & self._model.depends_on.get(key, ())
+        return plans.Candidate(
+            name=specs[key]["Name"],
+            spec=Service(specs[key]),
+            version=dataclasses.replace(version, source=requested.source),
+            supply=requested.supply,
+            group=self._images.get_group(key),
+            builder=specs[self._model.built_by.get(key, key)]["Name"],
+            deployed=self._images.get_deployed(key),
+            needs={specs[other]["Name"] for other in needs},
+            follows_tag=requested.follows_tag,
+            is_reusable=requested.is_reusable,
+        )
+
+    def _find_refusal(self, name: str, plan: plans.Plan) -> str:
+        for reason, subject in plan.reasons.items():
+            if reason.is_refusal:
+                return self._explainer.explain(
+                    self._situation.services[name], reason, subject
+                )
+        return ""
+
+    def _settle(self, name: str, first: plans.Plan) -> inputs.OrOutput[plans.Plan]:
+        """Return a service's final plan, and warn of its reasons once it is known."""
+        service = self._situation.services[name]
+        questions = first.questions
+
+        def finish(found: Mapping[str, Any]) -> plans.Plan:
+            running = found.get("running", {})
+            deployed, requested = found.get("versions", (None, None))
+            answers = plans.Answers(
+                image=running.get("image", ""),
+                failed_image=running.get("failed"),
+                deployed=deployed,
+                requested=requested,
+                digests=found.get("digests", {}),
+            )
+            final = planner.settle(self._situation, name, first, answers)
+            if refusal := self._find_refusal(name, final):
+                failures.explain(refusal)
+            for reason, subject in final.reasons.items():
+                if warning := self._explainer.explain(service, reason, subject):
+                    pulumi.warn(warning, self._stack)
+            return final
+
+        asked: dict[str, Any] = {}
+        if questions.running:
+            asked["running"] = self._observe(questions.running)
+        if questions.has_run_newer:
+            asked["versions"] = self._read_versions(service)
+        if questions.tags:
+            find_digest = self._images.find_digest
+            asked["digests"] = {
+                one: find_digest(self._requested[one]) for one in questions.tags
+            }
+        return pulumi.Output.all(**asked).apply(finish) if asked else finish({})
+
+    def _observe(self, name: str) -> pulumi.Output[Mapping[str, str]]:
+        """Return the `image` to keep and a job's `failed` image, asking the swarm only once."""
+        if name not in self._running:
+            self._running[name] = pulumi.Output.from_input(self._ask_swarm(name))
+        return self._running[name]
+
+    async def _ask_swarm(self, name: str) -> Mapping[str, str]:
+        kept = self._situation.find_kept(name)
+        working = self._cluster.update.record.list_working(name)
+        released = working[0].image if working else kept
+        arguments = {"name": name, "image": kept, "released": released}
+        found = await swarm_queries.invoke(
+            self._cluster, "swarm:index:findKeptImage", arguments
+        )
+        if error := found.get("error"):
+            failures.explain(
+                f"The update stops, because the running images could not be read. {error}"
+            )
+        return found
+
+    async def _read_versions(
+        self, job: plans.Candidate
+    ) -> list[versions.Version | None]:
+        """Return a job's deployed version, and its requested version with secrets filled in."""
+        working = self._cluster.update.record.list_working(job.name)
+        deployed = None
+        if working and job.deployed.image:
+            deployed = _read_deployed(job.deployed, working[0])
+
+        outputs = self._model.outputs
+        configs = {}
+        for reference in self._configs.keys() & names.list_references(job.spec.source):
+            data = secret_values.fill_data(self._configs[reference]["data"], outputs)
+            configs[reference] = {**self._configs[reference], "data": data}
+        spec = secret_values.hide(job.spec.source, outputs)
+        known = await pulumi.Output.all(spec=spec, configs=configs).future()
+        return [
+            deployed,
+            versions.make_version(**known, secret_parts=()) if known else None,
+        ]
+
+
+def _read_deployed(deployed: Service, recorded: versions.Version) -> versions.Version:
+    """Return the version of a spec in the previous state.
+
+    Pulumi hides a config that an unfinished update has replaced. Its name then shows whether it
+    is the recorded config. If the record omits that secret content, it is assumed to be.
+    """
+    states = last_update.list_states(sdk.Config.token)
+    configs = {state.get("configId", ""): state for state in states}
+    for content in versions.list_contents(recorded.values):
+        for mount in deployed.configs:
+            if mount["ConfigName"] in (content["name"], names.name_content(content)):
+                configs.setdefault(mount["ConfigID"], content)
+    version = versions.make_version(deployed.source, configs, ())
+    hashes = dict(version.hashes)
+    declared = {state.get("name") for state in states}
+    for part, value in versions.split(deployed.source, configs).items():
+        # A config without content has a name instead. An external config is not declared.
+        name = value.get("name", "") if isinstance(value, Mapping) else ""
+        is_replaced = bool(declared & {name, name.rpartition("-")[0]})
+        if is_replaced and not recorded.can_restore(part):
+            hashes[part] = recorded.hashes[part]
+    return dataclasses.replace(version, hashes=hashes)

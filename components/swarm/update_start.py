@@ -1,0 +1,93 @@
+"""Starts the update of a cluster from its release record in the previous state."""
+
+import dataclasses
+import pathlib
+import re
+
+import pulumi
+
+import azure_swarm
+from azure_swarm import compose
+from azure_swarm.components import inputs, last_update
+from azure_swarm.releases import origins, record, requests, storage, updates
+
+
+def begin(swarm: str, request: requests.Request) -> updates.Update:
+    """Read the record of a `SwarmCluster`, and apply the options of this `up` or `promote`.
+
+    Warn if the checkout or azure-swarm is older than the last deployment. Raise a
+    `ComponentError` if the record's format is unknown.
+    """
+    try:
+        stored = storage.decode(
+            last_update.find(storage.TYPE, storage.make_name(swarm))
+        )
+    except storage.FormatError as error:
+        raise inputs.ComponentError(str(error)) from error
+    _warn_of_downgrade(stored.deployed_with)
+
+    deployed = set(
+        map(
+            record.get_application,
+            [*stored.services, *stored.unreleased, *stored.failed],
+        )
+    )
+    commits = [
+        project_commit
+        for name, (project_commit, _) in stored.checkouts.items()
+        if name in deployed and not request.skips(swarm, name)
+    ]
+    if not request.application:
+        release = stored.find(max(map(stored.get_current, deployed), default=0))
+        commits = [release.origin.commit if release else "", stored.checkout, *commits]
+    for commit in dict.fromkeys(commits):
+        if _warn_if_missing("This checkout", pathlib.Path.cwd(), commit):
+            break
+
+    if not request.covers(swarm):
+        request = dataclasses.replace(request, promotion=None)
+    return updates.begin(stored, request)
+
+
+def list_sources(model: compose.StackSpec, stored: record.Record) -> list[pathlib.Path]:
+    """List an application's folder, compose files and build contexts.
+
+    Warn if they are in a repository of their own whose checkout is outdated.
+    """
+    if model.name in record.BUILT_IN or not model.files:
+        return []
+    folder = model.files[0].parent
+    project_commit, own_commit = stored.checkouts.get(model.name, ["", ""])
+    if own_commit != project_commit:
+        _warn_if_missing(
+            f"The checkout of application '{model.name}'", folder, own_commit
+        )
+    contexts = [pathlib.Path(build.context) for build in model.builds.values()]
+    return [path.resolve() for path in (folder, *model.files, *contexts)]
+
+
+def _warn_if_missing(checkout: str, folder: pathlib.Path, commit: str) -> bool:
+    """Warn and return True if a checkout does not contain a deployed commit."""
+    is_missing = origins.is_commit_missing(folder, commit)
+    if is_missing:
+        pulumi.warn(
+            f"{checkout} does not contain commit {commit[:10]}, which was deployed "
+            "to this stack. This update may undo newer changes. To keep them, pull or "
+            "merge that commit first."
+        )
+    return is_missing
+
+
+def _warn_of_downgrade(deployed: str) -> None:
+    installed = azure_swarm.__version__
+    if _parse_version(installed) < _parse_version(deployed):
+        pulumi.warn(
+            f"This stack was last deployed with azure-swarm {deployed}, but you are running "
+            f"{installed}. If a colleague has upgraded the project, pull their change of "
+            f"requirements.txt. Otherwise, pin {deployed} there, unless you intend a downgrade."
+        )
+
+
+def _parse_version(version: str) -> list[int]:
+    """Return the major, minor and patch numbers, ignoring a suffix such as `rc1`."""
+    return [int(number) for number in re.findall(r"\d+", version)[:3]]
