@@ -10,14 +10,13 @@ from typing import NoReturn
 
 import pulumi
 
-from azure_swarm import plugins, transformations, wording
+from azure_swarm import plugins, program_runs, transformations, wording
 
 _EXPLAINED = 32
 """The exit code that tells the language host that the user has read the reason.
 
 The language host then adds no message of its own.
 """
-_CHECKS = "_checks_at_end"
 PREVENTED = "_prevents_deletes"
 """The attribute that marks a parent whose resources prevent deletes when they fail.
 
@@ -41,7 +40,7 @@ def print_alone() -> None:
 
     def register_and_explain(outputs: pulumi.Inputs) -> None:
         # Pulumi registers the outputs of a program in a `finally` block.
-        error = sys.exc_info()[1] or _find_late_refusal(root)
+        error = sys.exc_info()[1] or _find_late_refusal()
         if isinstance(error, Exception):
             _forget_declared()
         else:
@@ -59,11 +58,16 @@ def check_at_end(check: Callable[[], str]) -> None:
     This does nothing in a provider of components, which does not see the whole program.
     """
     print_alone()
-    vars(pulumi.runtime.get_root_resource()).setdefault(_CHECKS, []).append(check)
+    _list_checks().append(check)
 
 
-def _find_late_refusal(root: pulumi.Resource) -> pulumi.RunError | None:
-    for check in vars(root).get(_CHECKS, ()):
+@program_runs.once
+def _list_checks() -> list[Callable[[], str]]:
+    return []
+
+
+def _find_late_refusal() -> pulumi.RunError | None:
+    for check in _list_checks():
         if message := check():
             return pulumi.RunError(message)
     return None

@@ -262,9 +262,7 @@ class Cluster(pulumi.ComponentResource):
         _ = self._host_options.cloud_config  # Reads and checks the user's file.
         self._update = self._begin_update()
         self._scope = _choose_scope(self._prefix, args, self._update)
-        if requirements.has_same_hosts(self._update, args):
-            names = [host.name for host in self._plan]
-            present.note_unchanged([*names, f"{self._prefix}registry"])
+        self._has_same_hosts = requirements.has_same_hosts(self._update, args)
         self._applications = self._read_applications()
         self._plan = list(self._applications.plan)
         models = {key: self._applications.models[key] for key in self._scope.paths}
@@ -553,6 +551,7 @@ class Cluster(pulumi.ComponentResource):
                 "protect": self._protect and holds_data,
                 "automation": self._automation,
                 "compress_user_data": self._defaults.compresses_user_data,
+                "has_same_settings": self._has_same_hosts,
             }
             if self.ingress is not None:
                 args["ingress"] = self.ingress
@@ -578,6 +577,7 @@ class Cluster(pulumi.ComponentResource):
                 "registry_options": self._registry_options,
                 "host_options": self._host_options,
                 "zone_redundant": has_zones,
+                "has_same_settings": self._has_same_hosts,
                 "protect": self._protect,
             }
             return blob_registry.BlobRegistry(name, blob_args, self._opts)

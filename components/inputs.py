@@ -28,7 +28,7 @@ from typing import Annotated, Any, NamedTuple, NotRequired, Required, TypeAlias,
 
 import pulumi
 
-from azure_swarm import failures, plugins
+from azure_swarm import failures, plugins, program_runs
 
 _LONGEST_VALUE = 120
 # Limit the length of the error message: a malformed list may have thousands of entries.
@@ -36,8 +36,6 @@ _MOST_SENTENCES = 20
 _TYPES = {str: "a string", int: "a whole number", bool: "true or false"}
 _LISTS = (tuple, Sequence)
 _MAPS = (dict, Mapping)
-# The attribute of Pulumi's root resource that collects the outputs that are being validated.
-_PENDING = "_azure_swarm_pending_checks"
 _Group = TypeVar("_Group")
 _Plain = TypeVar("_Plain")
 _Result = TypeVar("_Result")
@@ -349,9 +347,10 @@ def _defer(
     return checked
 
 
+@program_runs.once
 def _get_pending() -> list[pulumi.Output[Any]]:
-    root = pulumi.runtime.get_root_resource()
-    return vars(root).setdefault(_PENDING, []) if root else []
+    """Return the list of the outputs that this run is validating."""
+    return []
 
 
 def normalize(owner: str, kind: type[_Group], values: _Group) -> _Group:

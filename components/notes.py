@@ -8,12 +8,11 @@ import hashlib
 
 import pulumi
 
+from azure_swarm import program_runs
 from azure_swarm.components import last_update
 
 OUTPUT = "shownNotes"
 _APPLICATION = "azure-swarm:components:ComposeStack"
-# The attribute of Pulumi's root resource that collects the hashes of this update.
-_HASHES = "_azure_swarm_notes"
 
 
 def report_once(text: str, resource: pulumi.Resource | None = None) -> None:
@@ -31,6 +30,6 @@ def make_record(application: pulumi.Resource) -> pulumi.Output[list[str]]:
     return application.urn.apply(lambda _urn: sorted(hashes))
 
 
+@program_runs.once
 def _get_hashes() -> set[str]:
-    root = pulumi.runtime.get_root_resource()
-    return vars(root).setdefault(_HASHES, set()) if root else set()
+    return set()

@@ -3,6 +3,8 @@
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from azure_swarm import program_runs
+
 if TYPE_CHECKING:
     import pulumi
 
@@ -10,32 +12,25 @@ if TYPE_CHECKING:
     from azure_swarm.components.swarm import secret_values
     from azure_swarm.stacks.settings import Settings
 
-# The attribute of Pulumi's root resource that stores the result of `prepare`.
-_SETTINGS = "_azure_swarm_settings"
 
-
+@program_runs.once
 def prepare() -> "Settings":
     """Validate and return the stack's settings, before the program declares any resource.
 
     The stack's tags and destroy protection apply to all resources that are declared after
     this call. Only a program that declares resources before `main` needs to call it.
     """
-    import pulumi
-
     from azure_swarm import failures, speed
 
-    root = vars(pulumi.runtime.get_root_resource())
-    if _SETTINGS not in root:
-        # Call this first, because it also speeds up the imports below.
-        speed.tune()
+    # Call this first, because it also speeds up the imports below.
+    speed.tune()
 
-        from azure_swarm.stacks import platform, settings
+    from azure_swarm.stacks import platform, settings
 
-        failures.print_alone()
-        failures.prevent_deletes()
-        root[_SETTINGS] = settings.load()
-        platform.watch_resources(root[_SETTINGS])
-    loaded: Settings = root[_SETTINGS]
+    failures.print_alone()
+    failures.prevent_deletes()
+    loaded = settings.load()
+    platform.watch_resources(loaded)
     return loaded
 
 

@@ -2,7 +2,7 @@
 
 import pulumi
 
-from azure_swarm import arm, transformations
+from azure_swarm import arm, program_runs, transformations
 from azure_swarm.components import (
     cluster,
     cluster_settings,
@@ -14,22 +14,23 @@ from azure_swarm.components.azure import lock
 from azure_swarm.stacks import extras, outputs, values
 from azure_swarm.stacks.settings import MONITORING, Settings
 
-# The attribute of Pulumi's root resource that stores the result of `watch_resources`.
-_DECLARED = "_azure_swarm_declared"
-
 
 def watch_resources(settings: Settings) -> list[pulumi.Resource]:
     """Tag the resources that are declared from now on, and collect them in the returned list.
 
     A second call returns the same list.
     """
-    root = vars(pulumi.runtime.get_root_resource())
-    if _DECLARED not in root:
+    watched = _list_watched()
+    if not watched:
         transformations.drop_version_aliases()
-        root[_DECLARED] = transformations.collect_resources()
+        watched.append(transformations.collect_resources())
         transformations.add_tags(settings.stack.tags)
-    declared: list[pulumi.Resource] = root[_DECLARED]
-    return declared
+    return watched[0]
+
+
+@program_runs.once
+def _list_watched() -> list[list[pulumi.Resource]]:
+    return []
 
 
 def deploy(

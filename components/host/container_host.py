@@ -128,6 +128,11 @@ class ContainerHostArgs(TypedDict):
     """
     compress_user_data: NotRequired[bool]
     """Whether a new VM gets its cloud-config in gzip format, for faster updates; default no."""
+    has_same_settings: NotRequired[bool]
+    """Whether `Cluster` knows that the VM's settings are unchanged; default no.
+
+    A VM without a record of what a transform or Azure Policy overrode is then not replaced.
+    """
 
 
 class ContainerHost(pulumi.ComponentResource):
@@ -215,6 +220,7 @@ class ContainerHost(pulumi.ComponentResource):
             zone=args.get("zone", ""),
             availability_set=availability_set.set_name if availability_set else "",
             boot_config=software.config.hash_boot_parts(),
+            has_same_settings=args.get("has_same_settings", False),
         )
         compress = args.get("compress_user_data", False)
         interface, virtual_machine, settings = machine.create_machine(

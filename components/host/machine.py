@@ -59,6 +59,8 @@ class Machine:
     availability_set: str = ""
     boot_config: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The hashes of the user's cloud-config sections that apply only when a host is created."""
+    has_same_settings: bool = False
+    """Whether the settings behind this specification are those of the last full update."""
 
     @property
     def accelerated_networking(self) -> bool:
@@ -137,7 +139,7 @@ class Machine:
         found = self.compare(host.machine)
         overrides = present.find_overrides(host.name)
         if overrides is None:
-            overrides = found if is_own or present.is_unchanged(self.name) else {}
+            overrides = found if is_own or self.has_same_settings else {}
         differences = [fact for fact in found if found[fact] != overrides.get(fact)]
         if host.name in self.host_options.replace_hosts:
             differences.append(f"its name is in {wording.spell('replaceHosts')}")

@@ -9,8 +9,6 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
-import pulumi
-
 from azure_swarm import ssh
 from azure_swarm.boot import host_names
 from azure_swarm.components import last_update
@@ -28,8 +26,6 @@ _SERVICE = "swarm:index:Service"
 _SETTINGS = "swarm:index:MachineSettings"
 _SOFTWARE = "swarm:index:HostSoftware"
 _TEXT = "swarm:index:HostText"
-_UNCHANGED = "_unchanged_hosts"
-"""The attribute of the root stack resource that holds the names given to `note_unchanged`."""
 _OUR_RULE = re.compile(r"(tcp|udp)-([0-9]+)")
 
 
@@ -89,17 +85,6 @@ def find_oldest_engine() -> int | None:
 def has_machine(name: str) -> bool:
     """True if the previous state contains a VM with this name."""
     return bool(last_update.find_states(_MACHINE, name))
-
-
-def note_unchanged(names: Iterable[str]) -> None:
-    """Note the logical names of hosts whose settings are those of the last full update."""
-    root = pulumi.runtime.get_root_resource()
-    vars(root).setdefault(_UNCHANGED, set()).update(names)
-
-
-def is_unchanged(name: str) -> bool:
-    """True if `note_unchanged` has received this name."""
-    return name in getattr(pulumi.runtime.get_root_resource(), _UNCHANGED, ())
 
 
 def find_overrides(name: str) -> Mapping[str, str] | None:

@@ -44,6 +44,8 @@ class BlobRegistryArgs(TypedDict):
     """Whether the image storage is zone-redundant, which is fixed at creation; default no."""
     protect: NotRequired[bool]
     """Whether the images are protected from `destroy`; default no."""
+    has_same_settings: NotRequired[bool]
+    """The input of the registry's `ContainerHost`; default no."""
 
 
 class BlobRegistry(pulumi.ComponentResource):
@@ -126,6 +128,7 @@ class BlobRegistry(pulumi.ComponentResource):
             "host_options": args.get("host_options", options.HostOptions()),
             "ingress": self._balancer,
             "identity_id": self._store.identity_id,
+            "has_same_settings": args.get("has_same_settings", False),
         }
         host = container_host.ContainerHost(name, host_args, self._child)
         self._host_name = host.host_name

@@ -1,27 +1,24 @@
 """Reports the notices about compose files and older defaults in a preview."""
 
+import itertools
 import pathlib
 import shlex
+from collections.abc import Iterator
 
 import pulumi
 
-from azure_swarm import compose, defaults, hints, plugins, wording
+from azure_swarm import compose, defaults, hints, plugins, program_runs, wording
 from azure_swarm.components import notes
 from azure_swarm.components.swarm import env_values, secret_values
 from azure_swarm.compose import env_sources
-
-# The attribute of Pulumi's root resource that records the hint about older defaults.
-_HINTED = "_azure_swarm_hinted_defaults"
 
 
 def suggest_latest_defaults(rules: defaults.Defaults) -> None:
     """Say how to adopt the latest defaults, once for all swarms of a program."""
     if rules.version == defaults.LATEST or not plugins.is_run_by_pulumi():
         return
-    root = vars(pulumi.runtime.get_root_resource())
-    if _HINTED in root:
+    if next(_count_suggestions()):
         return
-    root[_HINTED] = True
     command = env_values.make_hints().configure(defaults.SETTING, str(defaults.LATEST))
     edit = wording.find_edit(defaults.SETTING, defaults.LATEST)
     advice = f"{edit}." if edit else f"run: {command}"
@@ -29,6 +26,11 @@ def suggest_latest_defaults(rules: defaults.Defaults) -> None:
     if rules.restores_failed_updates:
         example = "failing a release whose worker crashes"
     pulumi.info(f"For safer defaults, such as {example}, {advice}")
+
+
+@program_runs.once
+def _count_suggestions() -> Iterator[int]:
+    return itertools.count()
 
 
 def report(model: compose.StackSpec, application: pulumi.Resource) -> None:

@@ -7,7 +7,7 @@ from typing import Annotated, Any, NotRequired, TypedDict
 import pulumi
 import pulumi_azure_native.compute as compute
 
-from azure_swarm import compose, failures, plugins, wording
+from azure_swarm import compose, failures, plugins, program_runs, wording
 from azure_swarm.arm import shares
 from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.azure import names, resources
@@ -24,7 +24,6 @@ from azure_swarm.providers.swarm import sdk
 
 # The zone-redundant variant of each disk type, which Azure replicates across three zones.
 _ZONE_REDUNDANT = {"StandardSSD_LRS": "StandardSSD_ZRS", "Premium_LRS": "Premium_ZRS"}
-_DECLARED = "_data_disks"
 """The attribute of the root stack resource that has the names of the program's data disks."""
 # Programs of 0.4.0 import this function from here.
 put_on_disk = disk_volumes.put_on_disk
@@ -87,6 +86,11 @@ def _refuse_uncopied(
             )
 
 
+@program_runs.once
+def _get_declared_disks() -> set[str]:
+    return set()
+
+
 def _refuse_rename(name: str, args: "VolumeDiskArgs") -> None:
     """Refuse a new, empty data disk if the program stops declaring a disk that has volumes."""
     places = last_update.list_states(sdk.AttachedDisk.token)
@@ -94,7 +98,7 @@ def _refuse_rename(name: str, args: "VolumeDiskArgs") -> None:
     existing = {disk_id.rpartition("/")[2] for disk_id in disk_ids}
     if not existing:
         return
-    declared = vars(pulumi.runtime.get_root_resource()).setdefault(_DECLARED, set())
+    declared = _get_declared_disks()
     declared.add(name)
 
     def find_refusal() -> str:
