@@ -28,15 +28,50 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
     stack = Stack(project, stack_name, cloud, options.pop("cluster"))
     address = options.pop("admit")
 
-    variables = cloud.make_environment(os.environ)
+    _enter_project(stack, skips_questions=options.pop("yes", False))
+    if code := _prepare(stack, command, address):
+        return code
+
+    with contextlib.ExitStack() as contexts:
+        if address:
+            source = options["source"] if schema.SOURCE_STACK in command.options else ""
+            contexts.enter_context(_admit(stack, address, command, source))
+        try:
+            code = int(module.run(stack, **options))
+        except kit.ResourceError:
+            from azure_swarm.operate.hosts import power
+
+            with power.explain_stopped_hosts(stack):
+                raise
+    if not address:
+        _sweep(stack, command)
+    is_plan_only = schema.PLAN in command.options and options["as_json"]
+    if command.deploys and code == 0 and not is_plan_only:
+        runs.record_backend(stack)
+    if code and command.needs_docker:
+        try:
+            _require_readable_secrets(stack)
+        except operate.ToolError as error:
+            # The command has already printed its JSON result.
+            return terminal.report(error, as_json=False)
+    return code
+
+
+def _enter_project(stack: Stack, *, skips_questions: bool) -> None:
+    """Give this process and its children the project's folder and the cloud's variables."""
+    variables = stack.cloud.make_environment(os.environ)
     os.environ.clear()
     os.environ.update(variables)
-    if options.pop("yes", False):
+    if skips_questions:
         os.environ["PULUMI_SKIP_CONFIRMATIONS"] = "true"
-    os.chdir(project.folder)
+    os.chdir(stack.project.folder)
     stack.hints.publish()
-    cloud.require_backend()
 
+
+def _prepare(stack: Stack, command: schema.Command, address: str) -> int:
+    """Install the tools and check the settings that a command needs, and return an exit code."""
+    cloud = stack.cloud
+    cloud.require_backend()
     parts = ["toolchain"] if command.needs_pulumi else []
     if command.needs_docker:
         parts.append("docker" if cloud.is_real else "images")
@@ -50,40 +85,22 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
             f"This command affects the whole stack, not only cluster {stack.cluster}."
         )
     if command.needs_settings:
-        settings_files.read(stack.name, project.folder)
+        settings_files.read(stack.name, stack.project.folder)
     if command.deploys and not cloud.is_real and not address:
         # On Azure, the program checks this itself, and only for a new environment.
-        settings_files.require_operator(stack.name, project.folder)
+        settings_files.require_operator(stack.name, stack.project.folder)
+    return 0
 
-    with contextlib.ExitStack() as contexts:
-        if address:
-            source = options["source"] if schema.SOURCE_STACK in command.options else ""
-            contexts.enter_context(_admit(stack, address, command, source))
-        try:
-            code = int(module.run(stack, **options))
-        except kit.ResourceError:
-            from azure_swarm.operate.hosts import power
 
-            with power.explain_stopped_hosts(stack):
-                raise
+def _sweep(stack: Stack, command: schema.Command) -> None:
+    """Remove expired temporary firewall rules, if the command has shown that it has access."""
     needs_only_state = command.deploys or command.connects_without_secrets
-    has_access = stack.has_read_secrets or (needs_only_state and stack.has_read_state)
-    if has_access and not address:
+    if stack.has_read_secrets or (needs_only_state and stack.has_read_state):
         # The sweep asks Azure, which must not delay the result in a pipe.
         sys.stdout.flush()
         from azure_swarm.operate.azure import admission
 
         admission.sweep(stack)
-    is_plan_only = schema.PLAN in command.options and options["as_json"]
-    if command.deploys and code == 0 and not is_plan_only:
-        runs.record_backend(stack)
-    if code and command.needs_docker:
-        try:
-            _require_readable_secrets(stack)
-        except operate.ToolError as error:
-            # The command has already printed its JSON result.
-            return terminal.report(error, as_json=False)
-    return code
 
 
 def _admit(
