@@ -16,25 +16,23 @@ class Listener:
     values: versions.Parts
 
 
-def must_stay(
+def find_kept(
     deployed: Listener, requested: Listener, tested: str, secrets: Mapping[str, str]
-) -> bool:
-    """True if code that was `tested` with the deployed ports would not follow a change of them.
+) -> str:
+    """Return the deployed ports if code that was `tested` with them would not follow a change.
 
     It follows if a value gains the new number, or loses the old one.
     """
-    moved = routing.match_ports(deployed.ports, requested.ports)
-    if not moved or routing.list_numbers(tested) != routing.list_numbers(
-        deployed.ports
-    ):
-        return False
     before = _list_numbers(deployed.values, secrets)
     after = _list_numbers(requested.values, secrets)
     added = {number for _, number in after - before}
     removed = {number for _, number in before} - {number for _, number in after}
-    return not all(
+    moved = routing.match_ports(deployed.ports, requested.ports)
+    follows = all(
         moved[one] in added or routing.list_numbers(one) & removed for one in moved
     )
+    is_tested = routing.list_numbers(tested) == routing.list_numbers(deployed.ports)
+    return deployed.ports if is_tested and not follows else ""
 
 
 def _list_numbers(

@@ -20,6 +20,7 @@ from azure_swarm.releases.plans import (
     Reasons,
     State,
     Supply,
+    Tags,
 )
 
 
@@ -46,9 +47,8 @@ def plan(situation: Situation) -> dict[str, Plan]:
 
     A service gets what it requests, unless it is rolled back or the update keeps the images.
     """
-    update = situation.update
-    held = holds.decide(update, situation.services.values())
-    tags = {} if update.keeps_images else _index_ending_tags(situation, held)
+    held = holds.decide(situation.update, situation.services.values())
+    tags = {} if situation.update.keeps_images else _index_ending_tags(situation, held)
     return {
         name: _plan_service(situation, service, held, tags.get(name, {}))
         for name, service in situation.services.items()
@@ -56,66 +56,46 @@ def plan(situation: Situation) -> dict[str, Plan]:
 
 
 def _plan_service(
-    situation: Situation,
-    service: Candidate,
-    held: holds.Holds,
-    tags: Mapping[str, set[str]],
+    situation: Situation, service: Candidate, held: holds.Holds, tags: Tags
 ) -> Plan:
     update = situation.update
     hold = held.get(service.name)
     state, image, running = _choose_image(situation, service, hold)
-    has_older_code = state is not State.ROLLED_BACK and _has_older_code(update, service)
-    if has_older_code and state is State.REQUESTED:
-        state = State.PROMOTED
+    restored = hold if state is State.ROLLED_BACK else None
+    is_older = _has_older_code(update, service)
 
-    values: versions.Parts = {}
-    reasons = _list_refusals(situation, service, held)
-    if hold and state is State.ROLLED_BACK:
-        values = hold.list_parts(service.version)
-        is_older = hold.replaces_image or _has_older_code(update, service)
-        keeps_port = is_older and not tags and versions.BACKEND_PORT not in values
-        port = _find_older_port(situation, service, hold) if keeps_port else ""
-    else:
-        port = _find_older_port(situation, service, None) if has_older_code else ""
-    if port:
+    values, reasons = _choose_values(update, service, restored, is_older=is_older)
+    is_older_image = is_older or (restored and restored.replaces_image)
+    # A moved tag would bring the requested code, which needs the requested port.
+    is_port_open = is_older_image and not tags and versions.BACKEND_PORT not in values
+    if is_port_open and (port := _find_older_port(situation, service, restored)):
         values = {**values, versions.BACKEND_PORT: port}
         reasons[Reason.PORT_KEPT] = ""
 
-    if has_older_code and update.keeps_images and service.name in update.record.failed:
-        working = update.record.list_working(service.name)[0]
-        if changed := working.list_restorable(service.version):
-            # A service that still exists gets the requested values, which may be its fix.
-            is_lost = not service.deployed.source
-            values = {**values, **changed} if is_lost else values
-            reason = Reason.WORKING_VALUES if is_lost else Reason.UNTESTED_VALUES
-            reasons[reason] = ", ".join(sorted(changed))
-
-    if hold:
-        is_restored = state is State.ROLLED_BACK
-        reason = (
-            Reason.ROLLBACK_CONTINUES if is_restored else Reason.ROLLBACK_UNFINISHED
-        )
-        reasons[reason] = ""
+    if restored:
+        reasons[Reason.ROLLBACK_CONTINUES] = ""
+    elif hold:
+        reasons[Reason.ROLLBACK_UNFINISHED] = ""
     elif service.name in update.record.holds:
         reasons[Reason.ROLLBACK_ENDS] = ""
 
     # A job's rollback may have been lifted, but the job still has the older image.
-    is_idle = update.keeps_images and _is_suspended_now(update.record, service)
+    stays_suspended = update.keeps_images and _is_suspended_now(update.record, service)
     waiting = _find_waiting(situation, service, held) if update.keeps_images else ""
-    if is_idle and not hold:
+    if stays_suspended and not hold:
         reasons |= _explain_suspension(Reason.STILL_SUSPENDED, waiting)
     is_kept_job = running == service.name and _runs_in_update(service)
     return Plan(
         state=state,
         image=image,
         values=values,
-        is_suspended=is_idle or bool(hold and hold.is_suspended),
-        reasons=reasons,
+        is_suspended=stays_suspended or bool(hold and hold.is_suspended),
+        reasons=_list_refusals(situation, service, held) | reasons,
         hold=hold,
-        has_older_code=has_older_code,
+        has_older_code=is_older and not restored,
         reusable=_find_reusable(situation, service),
         questions=Questions(
-            running, is_kept_job and not (is_idle or hold), waiting, tags
+            running, is_kept_job and not (stays_suspended or hold), waiting, tags
         ),
     )
 
@@ -123,7 +103,10 @@ def _plan_service(
 def _choose_image(
     situation: Situation, service: Candidate, hold: record.Hold | None
 ) -> tuple[State, str, str]:
-    """Return a service's state and image, and the service whose running image that is."""
+    """Return a service's state, its image, and the service whose running image that is.
+
+    The image is empty if the service gets the image that it requests.
+    """
     kept = situation.find_kept(service.name)
     # A rollback leaves the rejected image in a job's spec, so a job must not keep it.
     if hold and (not kept or service.spec.is_job or hold.is_suspended):
@@ -134,20 +117,45 @@ def _choose_image(
     for name in (service.name, service.builder):
         if kept := situation.find_kept(name):
             return State.KEPT, kept, name
-    return State.REQUESTED, "", ""
+    is_older = _has_older_code(situation.update, service)
+    return State.PROMOTED if is_older else State.REQUESTED, "", ""
 
 
 def _has_older_code(update: updates.Update, service: Candidate) -> bool:
     """True if a service keeps code that has worked, but may be older than its compose file."""
-    working = update.record.list_working(service.name)
+    working = update.record.find_working(service.name)
     if not working:
         return False
     if promotion := update.request.promotion:
         return service.is_built and service.name in promotion.tested_ports
-    is_unchanged = working[0].has_source(service.version.source)
+    is_unchanged = working.has_source(service.version.source)
     return update.keeps_images or (
         service.is_built and update.was_promoted and is_unchanged
     )
+
+
+def _choose_values(
+    update: updates.Update,
+    service: Candidate,
+    restored: record.Hold | None,
+    *,
+    is_older: bool,
+) -> tuple[versions.Parts, Reasons]:
+    """Return the commands, variables and configs that replace the requested ones."""
+    if restored:
+        return restored.list_parts(service.version), {}
+    working = update.record.find_working(service.name)
+    has_failed = update.keeps_images and service.name in update.record.failed
+    changed = (
+        is_older and has_failed and working and working.list_restorable(service.version)
+    )
+    if not changed:
+        return {}, {}
+    names = ", ".join(sorted(changed))
+    if service.deployed.source:
+        # A service that still exists gets the requested values, which may be its fix.
+        return {}, {Reason.UNTESTED_VALUES: names}
+    return changed, {Reason.WORKING_VALUES: names}
 
 
 def _find_older_port(
@@ -163,17 +171,12 @@ def _find_older_port(
         requested |= hold.list_parts(service.version)
     elif update.request.promotion:
         tested = update.request.promotion.tested_ports[service.name]
-    deployed = versions.split(service.deployed.source, {})
-    for working in update.record.list_working(service.name)[:1]:
-        deployed |= working.values
+    working = update.record.find_working(service.name) or versions.Version("")
+    deployed = versions.split(service.deployed.source, {}) | dict(working.values)
 
     before = backend_ports.Listener(port, deployed)
     after = backend_ports.Listener(service.version.backend_ports, requested)
-    return (
-        port
-        if backend_ports.must_stay(before, after, tested, situation.secrets)
-        else ""
-    )
+    return backend_ports.find_kept(before, after, tested, situation.secrets)
 
 
 def _find_reusable(situation: Situation, service: Candidate) -> str:
@@ -254,9 +257,7 @@ def _list_refusals(
     return {}
 
 
-def _index_ending_tags(
-    situation: Situation, held: holds.Holds
-) -> dict[str, dict[str, set[str]]]:
+def _index_ending_tags(situation: Situation, held: holds.Holds) -> dict[str, Tags]:
     """Return the `Questions.tags` of each service whose rollback a moved tag may end."""
     groups: dict[str, holds.Holds] = collections.defaultdict(dict)
     for name, hold in held.items():
@@ -272,7 +273,7 @@ def _index_ending_tags(
         elif holds.ends_with_any_fix(group):
             return {}
 
-    ending = {name: {name: tags[name]} for name in tags}
+    ending: dict[str, Tags] = {name: {name: tags[name]} for name in tags}
     for group in filter(holds.ends_with_any_fix, groups.values()):
         ending |= dict.fromkeys(group, tags)
     return ending

@@ -83,6 +83,8 @@ class Reason(enum.Enum):
         return bool(self.value >= Reason.NO_IMAGE_TO_KEEP.value)
 
 
+Tags = Mapping[str, Collection[str]]
+"""The services whose moved tag ends a rollback, each with its rejected digests."""
 Reasons = dict[Reason, str]
 """Each reason with the service or the values that it refers to, if any."""
 
@@ -97,8 +99,7 @@ class Questions:
     """Whether this is a job that an unfinished update may have run in a newer version."""
     waiting: str = ""
     """A new service that must not start if this job is suspended."""
-    tags: Mapping[str, Collection[str]] = dataclasses.field(default_factory=dict)
-    """The services whose moved tag ends this rollback, each with its rejected digests."""
+    tags: Tags = dataclasses.field(default_factory=dict)
 
 
 @dataclasses.dataclass(frozen=True)

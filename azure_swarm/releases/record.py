@@ -3,7 +3,7 @@
 import copy
 import dataclasses
 import pathlib
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import TypeVar
 
 from azure_swarm import hints
@@ -219,9 +219,13 @@ class Record:
         """Return the number of the release that an application should run."""
         return self.rolled_back.get(application, self.newest)
 
+    def find_current(self, application: str) -> Release | None:
+        """Return the release that an application should run."""
+        return self.find(self.get_current(application))
+
     def find_origin(self, application: str) -> origins.Origin | None:
         """Return the commit of an application in the release that it should run."""
-        release = self.find(self.get_current(application))
+        release = self.find_current(application)
         return release.applications.get(application) if release else None
 
     def find_last_change(self, application: str) -> Release | None:
@@ -237,9 +241,9 @@ class Record:
 
         # A rollback leaves some parts alone, so compare with its targets instead.
         expected: dict[str, versions.Version] = {}
-        applications = {get_application(name) for name in self.services}
+        applications = list_applications(self.services)
         for application in applications:
-            if release := self.find(self.get_current(application)):
+            if release := self.find_current(application):
                 expected |= select(release.services, application)
         for number in sorted(map(self.get_current, applications), reverse=True):
             release = self.find(number)
@@ -263,7 +267,7 @@ class Record:
     def suggest_rerun(self, commands: hints.Hints, job: Service) -> str:
         """Return the command that runs the released version of a one-off job; empty if none."""
         application = get_application(job.name)
-        release = self.find(self.get_current(application))
+        release = self.find_current(application)
         recorded = self.services.get(job.name)
         is_held = job.name in self.list_suspended() or one_off_jobs.is_idle(job)
         is_released = not recorded or versions.is_same_image(recorded.image, job.image)
@@ -288,6 +292,10 @@ class Record:
             and version.image != self.services.get(name, versions.Version("")).image
         ]
 
+    def list_known(self) -> set[str]:
+        """List the services of the last successful update, and of the updates since then."""
+        return {*self.services, *self.unreleased, *self.failed}
+
     def list_suspended(self) -> list[str]:
         """List the one-off jobs that are held, and so may have zero replicas."""
         return [name for name, hold in self.holds.items() if hold.is_suspended]
@@ -301,6 +309,10 @@ class Record:
         return [
             known[name] for known in (self.unreleased, self.services) if name in known
         ]
+
+    def find_working(self, name: str) -> versions.Version | None:
+        """Return the last successful version of a service."""
+        return self.unreleased.get(name) or self.services.get(name)
 
     def find_source(self, name: str, image: str) -> str:
         """Return the build hash, digest or tag that a service's image came from, if recorded."""
@@ -339,7 +351,7 @@ class Record:
 
         released = dict(services)
         for application in unfinished:
-            if last := self.find(self.get_current(application)):
+            if last := self.find_current(application):
                 for name in select(services, application):
                     del released[name]
                 released |= select(last.services, application)
@@ -445,6 +457,11 @@ class Record:
 def get_application(service: str) -> str:
     """Return `shop` for `shop_web`. The name of an application has no underscore."""
     return service.partition("_")[0]
+
+
+def list_applications(services: Iterable[str]) -> list[str]:
+    """List the applications of the given services, in alphabetical order."""
+    return sorted(set(map(get_application, services)))
 
 
 def select(services: Mapping[str, _T], application: str) -> dict[str, _T]:

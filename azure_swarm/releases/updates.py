@@ -55,9 +55,9 @@ class Update:
         is_failed_job = (
             one_off_jobs.is_declared(deployed) and name in self.record.failed
         )
-        working = self.record.list_working(name)
+        working = self.record.find_working(name)
         if working and (is_failed_job or not deployed.image):
-            return working[0].image
+            return working.image
         return deployed.image
 
 

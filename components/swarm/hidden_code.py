@@ -180,7 +180,7 @@ class Guard:
     def _list_other_releases(self, name: str) -> list[int]:
         """List the releases in which a service's image had another source than it has now."""
         stored = self._update.record
-        running = next(iter(stored.list_working(name)), None)
+        running = stored.find_working(name)
         if running is None:
             return []
         return [

@@ -3,7 +3,7 @@
 import asyncio
 import dataclasses
 import pathlib
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 import pulumi
@@ -14,8 +14,7 @@ from azure_swarm.components.swarm import declarations, env_values
 from azure_swarm.releases import (
     baselines,
     origins,
-    plans,
-    record,
+    outcomes,
     storage,
     updates,
     versions,
@@ -39,7 +38,6 @@ class ReleaseRecord(pulumi.ComponentResource):
         name = storage.make_name(swarm.pulumi_resource_name)
         super().__init__(storage.TYPE, name, None, pulumi.ResourceOptions(parent=swarm))
         self._update = update
-        self._next = update.record.copy()
         self._declared = declared
         self._platform = platform
         self._baseline: baselines.Baseline | None = None
@@ -81,38 +79,36 @@ class ReleaseRecord(pulumi.ComponentResource):
     async def _write(self, joined: pulumi.Output[Any]) -> None:
         # Read git early, because the user may continue to edit while hosts boot.
         await self.urn.future()
-        checkouts = self._record_checkouts()
+        checkouts = {
+            application.name: origins.read_application(application.sources)
+            for application in self._declared.applications
+            if application.sources
+        }
         await joined.is_known()
-        stored = self._next
-        declared = self._declared.services
         is_partial = bool(self._update.request.application)
-        if is_partial and not declared:
+        if is_partial and not self._declared.services:
             return
 
-        deployed = {}
         configs = await self._read_configs()
-        for name, service in declared.items():
-            if await failures.list_succeeded([service.resource]):
-                deployed[name] = await self._read_version(name, configs)
-                if (
-                    not service.planned.candidate.deployed.source
-                    and name in stored.services
-                ):
-                    stored.renew_ids(name, deployed[name])
-
-        await self._note_newer_code(deployed, configs)
+        results = {
+            name: await self._read_result(service, configs)
+            for name, service in self._declared.services.items()
+        }
+        outcome = outcomes.Outcome(
+            self._update, results, self._platform, self._checkout, checkouts
+        )
+        if not outcome.failed and (unreleased := outcome.list_unreleased()):
+            command = self._update.record.suggest_deployment(env_values.make_hints())
+            pulumi.warn(
+                f"This update is not a release, because it keeps unreleased images: "
+                f"{', '.join(unreleased)}. The services may run mixed versions. To deploy "
+                f"one complete release, run '{command}'."
+            )
+        stored = outcomes.make_record(outcome)
         if not is_partial:
-            self._note_commit(deployed)
-        if not declared:
-            # Programs in other languages declare their applications later.
-            stored.declared = []
-        elif deployed.keys() == declared.keys():
-            final = {name: await declared[name].get_plan() for name in declared}
-            self._add_release(deployed, final, checkouts)
-        else:
-            self._note_failure(deployed)
-        if not is_partial:
-            stored.baseline = await self._choose_baseline()
+            stored.baseline = await self._choose_baseline(
+                has_failed=bool(stored.failed)
+            )
         stored.deployed_with = azure_swarm.__version__
         earlier_tasks = asyncio.all_tasks()
         self.register_outputs(storage.encode(stored, pulumi.Output.secret))
@@ -120,193 +116,37 @@ class ReleaseRecord(pulumi.ComponentResource):
             # `stop_after_failure` must not end the program before the outputs are sent.
             await asyncio.wait(asyncio.all_tasks() - earlier_tasks)
 
-    def _is_kept(self, name: str) -> bool:
-        deployed = self._declared.services[name].planned.candidate.deployed
-        return bool(self._update.find_kept(name, deployed))
-
-    async def _note_newer_code(
-        self, deployed: record.Services, configs: versions.Configs
-    ) -> None:
-        """Record the services that may have run a newer version, until they succeed."""
-        stored = self._next
-        names = set(stored.tried_newer)
-        for name, service in self._declared.services.items():
-            if name not in deployed:
-                if await self._may_have_run_newer(name, configs):
-                    names.add(name)
-            elif (await service.get_plan()).is_suspended:
-                names.add(name)
-            else:
-                names.discard(name)
-        stored.tried_newer = sorted(names)
-
-    async def _may_have_run_newer(self, name: str, configs: versions.Configs) -> bool:
-        """True if a failed or skipped service had inputs other than its last successful version."""
-        service = self._declared.services[name]
-        spec: pulumi.Output[Any] = pulumi.Output.from_input(service.spec)
-        if not await spec.is_known():
-            # Its build, network or config has failed, so Pulumi has skipped it.
-            return False
-        working = self._next.list_working(name)
-        if not working:
-            return True
-        last = working[0]
-        planned = service.planned
-        sent = versions.make_version(
-            await spec.future() or {}, configs, planned.secret_parts
-        )
-        if (
-            planned.candidate.follows_tag
-            and not self._is_kept(name)
-            and not sent.digest
-        ):
-            return True
-        if not planned.candidate.deployed.source:
-            last = last.renew_ids(last, sent)
-        return not last.is_same(sent)
-
-    def _note_commit(self, deployed: record.Services) -> None:
-        """Record the commits that a repair needs. Ignore a failure that changed only jobs."""
-        stored = self._next
-        services = self._declared.services
-        has_succeeded = deployed.keys() == services.keys()
-        has_effect = any(
-            not any(map(version.is_same, stored.list_working(name)[:1]))
-            for name, version in deployed.items()
-            if not services[name].planned.candidate.spec.is_job
-        )
-        if has_succeeded and not self._update.keeps_images:
-            stored.complete_checkout = self._checkout.commit
-        elif stored.releases and not stored.complete_checkout:
-            stored.complete_checkout = stored.releases[-1].origin.commit
-        if has_succeeded or has_effect or not stored.checkout:
-            stored.checkout = self._checkout.commit
-
-    def _record_checkouts(self) -> record.Origins:
-        """Record and return the commit that each application's files are read from."""
-        checkouts = {}
-        for application in self._declared.applications:
-            if application.sources:
-                own = checkouts[application.name] = origins.read_application(
-                    application.sources
-                )
-                self._next.checkouts[application.name] = [
-                    self._checkout.commit,
-                    own.commit,
-                ]
-        return checkouts
-
-    async def _choose_baseline(self) -> baselines.Baseline | None:
+    async def _choose_baseline(self, *, has_failed: bool) -> baselines.Baseline | None:
         """Return the inputs of shared resources that a later `up APPLICATION` is checked against.
 
         After a failure, keep only those previous inputs that this update did not try to change.
         """
-        previous = self._next.baseline
+        previous = self._update.record.baseline
         planned = self._baseline
         if planned is None or planned == previous:
             return planned
         if (
-            not self._next.failed
+            not has_failed
             and await failures.list_succeeded(self._shared) == self._shared
         ):
             return planned
         return previous.keep_unaffected(planned) if previous else None
 
-    def _list_skipped(self, services: Collection[str]) -> list[str]:
-        """List the given services that belong to applications that `up APPLICATION` skips."""
-        only = self._update.request.application
-        return [
-            name for name in services if only not in ("", record.get_application(name))
-        ]
-
-    def _note_failure(self, deployed: record.Services) -> None:
-        stored = self._next
-        failed = self._declared.services.keys() - deployed.keys()
-        stored.failed = sorted([*failed, *self._list_skipped(stored.failed)])
-        stored.released_alone = ""
-        stored.promotion = self._update.ended_promotion or stored.promotion
-        # `platform` must describe every image that a later update may reuse.
-        if stored.platform in ("", self._platform):
-            stored.platform = self._platform
-            stored.unreleased |= deployed
-
-    def _add_release(
-        self,
-        deployed: record.Services,
-        final: Mapping[str, plans.Plan],
-        checkouts: record.Origins,
-    ) -> None:
-        """Add a release of the deployed versions, and store the rollbacks that continue."""
-        stored = self._next
-        unfinished = self._list_unfinished(deployed, final)
-        unreleased = {
-            name: version
-            for application in unfinished
-            for name, version in record.select(deployed, application).items()
-        }
-        kept = stored.services.keys() - {*stored.declared}
-        kept.update(self._list_skipped(stored.services))
-        for application in unfinished:
-            kept.update(record.select(stored.services, application))
-        services = {name: stored.services[name] for name in sorted(kept)}
-        for name, plan in final.items():
-            if name not in unreleased:
-                services[name] = deployed[name]
-                stored.holds.pop(name, None)
-                if plan.hold:
-                    stored.holds[name] = plan.hold
-                    if name in stored.services and plan.is_suspended:
-                        # This completes a rollback of 0.3.0, which did not hold jobs.
-                        stored.services[name] = services[name] = plan.hold.target
-
-        update = dataclasses.replace(self._update, record=stored)
-        applications = _choose_origins(update, services, checkouts)
-        origin = _make_origin(update, self._checkout, applications)
-        declared = kept.intersection(stored.declared).union(deployed)
-        only = self._update.request.application
-        older = [name for name in final if final[name].has_older_code]
-        untested = [name for name in older if self._is_untested(name, checkouts)]
-        stored.add(origin, services, applications, only, unfinished, untested)
-        if not (self._update.keeps_images or older):
-            for application, checkout in checkouts.items():
-                stored.confirm(application, checkout)
-        stored.unreleased |= unreleased
-        stored.declared = sorted(declared)
-        stored.platform = self._platform
-        if promotion := self._update.request.promotion:
-            stored.promotion = dataclasses.replace(promotion, is_complete=True)
-
-    def _is_untested(self, name: str, checkouts: record.Origins) -> bool:
-        """True if a service's promoted code was not released with these compose files."""
-        promotion = self._next.promotion
-        application = record.get_application(name)
-        if not promotion or not (origin := promotion.applications.get(application)):
-            return False
-        is_edited = origin.files != checkouts.get(application, origin).files
-        return is_edited or name in promotion.tested_ports
-
-    def _list_unfinished(
-        self, deployed: record.Services, final: Mapping[str, plans.Plan]
-    ) -> set[str]:
-        """List and report the applications in which this update has kept an unreleased image."""
-        stored = self._next
-        names = []
-        for name, version in deployed.items():
-            plan = final[name]
-            released = plan.hold.target if plan.hold else stored.services.get(name)
-            # A new service is expected to have the tag of the compose files.
-            expected = released.image if released else version.source
-            is_other = not versions.is_same_image(expected, version.image)
-            has_never_run = not released and plan.is_suspended
-            if self._is_kept(name) and (is_other or has_never_run):
-                names.append(name)
-        if names:
-            pulumi.warn(
-                f"This update is not a release, because it keeps unreleased images: "
-                f"{', '.join(sorted(names))}. The services may run mixed versions. To deploy "
-                f"one complete release, run '{stored.suggest_deployment(env_values.make_hints())}'."
-            )
-        return set(map(record.get_application, names))
+    async def _read_result(
+        self, service: declarations.Service, configs: versions.Configs
+    ) -> outcomes.Result:
+        """Wait until a service has succeeded, has failed or was skipped."""
+        planned = service.planned
+        sent = deployed = None
+        spec: pulumi.Output[Any] = pulumi.Output.from_input(service.spec)
+        if await failures.list_succeeded([service.resource]):
+            deployed = await self._read_version(service, configs)
+        elif await spec.is_known():
+            known = await spec.future() or {}
+            sent = versions.make_version(known, configs, planned.secret_parts)
+        return outcomes.Result(
+            planned.candidate, await service.get_plan(), sent, deployed
+        )
 
     async def _read_configs(self) -> versions.Configs:
         given = self._declared.config_inputs.values()
@@ -321,14 +161,14 @@ class ReleaseRecord(pulumi.ComponentResource):
         return configs
 
     async def _read_version(
-        self, name: str, configs: versions.Configs
+        self, service: declarations.Service, configs: versions.Configs
     ) -> versions.Version:
         """Read a service's deployed image and configuration from its Pulumi outputs.
 
         Its inputs may not have been applied, because `--target` can skip the service.
         """
-        stored = self._next
-        service = self._declared.services[name]
+        stored = self._update.record
+        name = service.planned.candidate.name
         spec = await _read_output(service.resource, "spec") or {}
         version = versions.make_version(spec, configs, service.planned.secret_parts)
 
@@ -357,42 +197,6 @@ class ReleaseRecord(pulumi.ComponentResource):
         if wanted and not is_kept and versions.is_same_image(wanted[0], image):
             source = wanted[1] or source
         return dataclasses.replace(version, image=image, source=source)
-
-
-def _make_origin(
-    update: updates.Update,
-    origin: origins.Origin,
-    applications: record.Origins,
-) -> origins.Origin:
-    """Return this update's time and author, with the commit that its images were built from."""
-    if any(application.dirty for application in applications.values()):
-        origin = dataclasses.replace(origin, dirty=True)
-    built: origins.Origin | record.Promotion = update.record.promotion or origin
-    if update.keeps_images and (running := update.record.find_running()):
-        built = running.origin
-    return dataclasses.replace(origin, commit=built.commit, dirty=built.dirty)
-
-
-def _choose_origins(
-    update: updates.Update,
-    services: record.Services,
-    checkouts: record.Origins,
-) -> record.Origins:
-    """Return the commit that each application's images come from, if it is known."""
-    stored = update.record
-    held = set(map(record.get_application, stored.holds))
-    built = stored.promotion.applications if stored.promotion else checkouts
-    chosen = {}
-    for name in sorted(set(map(record.get_application, services))):
-        is_kept = name not in checkouts or name in held or update.keeps_images
-        if origin := stored.find_origin(name) if is_kept else built.get(name):
-            if name in checkouts and not update.keeps_images:
-                own = checkouts[name]
-                origin = dataclasses.replace(
-                    origin, files=own.files, files_commit=own.commit
-                )
-            chosen[name] = origin
-    return chosen
 
 
 async def _read_output(resource: pulumi.Resource, key: str) -> Any:

@@ -162,8 +162,8 @@ class ServicePlans:
 
     async def _ask_swarm(self, name: str) -> Mapping[str, str]:
         kept = self._situation.find_kept(name)
-        working = self._cluster.update.record.list_working(name)
-        released = working[0].image if working else kept
+        working = self._cluster.update.record.find_working(name)
+        released = working.image if working else kept
         arguments = {"name": name, "image": kept, "released": released}
         found = await swarm_queries.invoke(
             self._cluster, "swarm:index:findKeptImage", arguments
@@ -178,10 +178,10 @@ class ServicePlans:
         self, job: plans.Candidate
     ) -> list[versions.Version | None]:
         """Return a job's deployed version, and its requested version with secrets filled in."""
-        working = self._cluster.update.record.list_working(job.name)
+        working = self._cluster.update.record.find_working(job.name)
         deployed = None
         if working and job.deployed.image:
-            deployed = _read_deployed(job.deployed, working[0])
+            deployed = _read_deployed(job.deployed, working)
 
         outputs = self._model.outputs
         configs = {}

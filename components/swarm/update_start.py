@@ -26,12 +26,7 @@ def begin(swarm: str, request: requests.Request) -> updates.Update:
         raise inputs.ComponentError(str(error)) from error
     _warn_of_downgrade(stored.deployed_with)
 
-    deployed = set(
-        map(
-            record.get_application,
-            [*stored.services, *stored.unreleased, *stored.failed],
-        )
-    )
+    deployed = record.list_applications(stored.list_known())
     commits = [
         project_commit
         for name, (project_commit, _) in stored.checkouts.items()

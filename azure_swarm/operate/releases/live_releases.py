@@ -49,8 +49,8 @@ def read(stack: Stack, survey: surveys.Survey) -> LiveReleases:
 
     by_application = {}
     modified = set(planner.list_deviating())
-    for name in sorted(set(map(record.get_application, stored.services))):
-        if release := common or stored.find(stored.get_current(name)):
+    for name in record.list_applications(stored.services):
+        if release := common or stored.find_current(name):
             by_application[name] = release
             # A rollback does not recreate a service that was removed or renamed.
             modified |= record.select(release.services, name).keys() - planner.running

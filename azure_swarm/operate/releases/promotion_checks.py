@@ -20,7 +20,7 @@ def check_checkout(
     root = source.project.folder.resolve()
     is_running = release is stored.find_running() and not stored.failed
     warnings = []
-    for name in sorted(set(map(record.get_application, release.services))):
+    for name in record.list_applications(release.services):
         origin = release.get_origin(name)
         files = [one.file for one in projects[name].files] if name in projects else []
         has_own_commit = bool(files) and name in release.applications

@@ -96,15 +96,15 @@ def save_unrecorded(stack: Stack) -> None:
         for name, version in release_state.read_versions(
             view.export, stored, {}
         ).items():
-            working = stored.list_working(name)
+            working = stored.find_working(name)
             if not working:
                 continue
             has_failed = bool(entries[name].get("initErrors"))
-            is_new = not working[0].is_same(version)
+            is_new = not working.is_same(version)
             # A tag without a digest may have moved.
             if has_lost_evidence or (has_failed and (is_new or not version.digest)):
                 tried_newer.add(name)
-            has_same_image = versions.is_same_image(working[0].image, version.image)
+            has_same_image = versions.is_same_image(working.image, version.image)
             if is_new and (has_same_image or name in stored.failed):
                 tried_newer.add(name)
             if has_same_image or name in (*stored.holds, *stored.failed):
@@ -180,7 +180,7 @@ def _add(target: record.Record, release: record.Release) -> None:
 def _complete(stored: record.Record) -> None:
     """Add the deployed services' configuration to a current release that lists only images."""
     for name, version in stored.services.items():
-        release = stored.find(stored.get_current(record.get_application(name)))
+        release = stored.find_current(record.get_application(name))
         known = release.services.get(name) if release else None
         if release and known and not known.hashes and known.is_same(version):
             services = {**release.services, name: version}

@@ -128,7 +128,7 @@ class Planner:
     def list_applications(self, chosen: str) -> list[str]:
         """List the chosen application, or all. Raise an `OptionError` for an unknown one."""
         names = {*self.running, *self.record.services}
-        known = sorted(set(map(record.get_application, names)))
+        known = record.list_applications(names)
         if chosen and chosen not in known:
             raise operate.OptionError(
                 "APPLICATION", f"one of {', '.join(known)}", chosen

@@ -110,8 +110,7 @@ class RouteChange:
     def _refuse_removal(self, routes: str, exposed: Collection[str]) -> None:
         """End the update if it would delete a service that the kept routes use."""
         stored = self._cluster.update.record
-        deployed = {*stored.services, *stored.unreleased, *stored.failed}
-        needed = deployed & routing.list_services(routes)
+        needed = stored.list_known() & routing.list_services(routes)
         for name in filter(
             present.list_specs, sorted(needed - self._cluster.declared.services.keys())
         ):
