@@ -44,6 +44,7 @@ _TEXTS = {
         "'{refresh}', and repeat this update."
     ),
 }
+_ANY_FIX = "its application has changed, or has no other service that is rolled back"
 _SUSPENSIONS = {
     Reason.STILL_SUSPENDED: "it has no replicas now, and this update keeps the images",
     Reason.MAY_HAVE_RUN_NEWER: "an unfinished update may have run an unreleased version of it",
@@ -70,8 +71,8 @@ class Explainer:
             return self._explain_rollback(service)
         if reason is Reason.ROLLBACK_ENDS:
             is_any = holds.ends_with_any_fix({name: self._stored.holds[name]})
-            cause = "application" if is_any else "source"
-            return f"The rollback of service '{name}' ends, because its {cause} has changed."
+            cause = _ANY_FIX if is_any else "its source has changed"
+            return f"The rollback of service '{name}' ends, because {cause}."
         if reason is Reason.NEEDS_ROLLED_BACK_JOB:
             return (
                 f"Service '{name}' would get a new image without '{subject}', which it depends "

@@ -80,7 +80,7 @@ def _decide_group(
         hold = stored.holds.get(member.name)
         if hold and (update.keeps_images or _is_rejected(update, hold, member)):
             held[member.name] = hold
-        elif hold and hold.applies_to(versions.Version("", member.version.source)):
+        elif hold and hold.applies_to_source(member.version.source):
             is_fixed |= hold.replaces_image
     if is_fixed:
         return {name: held[name] for name in held if not held[name].replaces_image}

@@ -95,7 +95,10 @@ def _plan_service(
         has_older_code=is_older and not restored,
         reusable=_find_reusable(situation, service),
         questions=Questions(
-            running, is_kept_job and not (stays_suspended or hold), waiting, tags
+            running=running,
+            job_versions=is_kept_job and not (stays_suspended or hold),
+            waiting=waiting,
+            tags=tags,
         ),
     )
 
@@ -118,7 +121,7 @@ def _choose_image(
         if kept := situation.find_kept(name):
             return State.KEPT, kept, name
     is_older = _has_older_code(situation.update, service)
-    return State.PROMOTED if is_older else State.REQUESTED, "", ""
+    return State.OLDER if is_older else State.REQUESTED, "", ""
 
 
 def _has_older_code(update: updates.Update, service: Candidate) -> bool:
@@ -200,8 +203,7 @@ def _is_suspended_now(stored: record.Record, service: Candidate) -> bool:
     recorded = stored.services.get(service.name)
     if recorded and "replicas" in recorded.list_changes(service.version):
         return False
-    is_idle = service.deployed.image and one_off_jobs.has_no_replicas(service.deployed)
-    return service.spec.may_end and bool(is_idle)
+    return service.spec.may_end and one_off_jobs.has_no_replicas(service.deployed)
 
 
 def _find_waiting(situation: Situation, job: Candidate, held: holds.Holds) -> str:
@@ -309,7 +311,7 @@ def settle(situation: Situation, name: str, first: Plan, answers: Answers) -> Pl
         )
 
     # An older migration may fail on the schema that a newer one has left.
-    if questions.has_run_newer and _may_have_run_newer(
+    if questions.job_versions and _may_have_run_newer(
         stored, service, final.image, answers
     ):
         reasons = _explain_suspension(Reason.MAY_HAVE_RUN_NEWER, questions.waiting)

@@ -50,7 +50,7 @@ class State(enum.Enum):
 
     REQUESTED = "requested"
     """The code of the checkout, or of the release that is being promoted."""
-    PROMOTED = "promoted"
+    OLDER = "older"
     """Promoted code that may be older than the compose files."""
     KEPT = "kept"
     """The code that it runs now."""
@@ -95,8 +95,8 @@ class Questions:
 
     running: str = ""
     """The service whose image, and whose failed run, the swarm must report."""
-    has_run_newer: bool = False
-    """Whether this is a job that an unfinished update may have run in a newer version."""
+    job_versions: bool = False
+    """Whether to read a job's versions, because an unfinished update may have run a newer one."""
     waiting: str = ""
     """A new service that must not start if this job is suspended."""
     tags: Tags = dataclasses.field(default_factory=dict)

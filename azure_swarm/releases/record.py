@@ -104,6 +104,10 @@ class Hold:
         """True if a rejected version has this image source, whatever its values."""
         return any(version.has_source(source) for version in self.rejected)
 
+    def applies_to_source(self, source: str) -> bool:
+        """True if this hold applies to an image source, provided that no value was edited."""
+        return self.applies_to(versions.Version("", source))
+
     def applies_to(self, wanted: versions.Version) -> bool:
         """True if the project's files would deploy a version that was rolled back.
 

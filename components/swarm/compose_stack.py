@@ -641,7 +641,7 @@ class ComposeStack(pulumi.ComponentResource):
         depends_on = self._passwords.delay(self._guard.delay(depends_on))
         on_swarm = self._cluster.make_options(self, depends_on)
         hidden, options = self._hide_secrets(args, on_swarm)
-        if planned.first.is_suspended or planned.first.questions.has_run_newer:
+        if planned.first.is_suspended or planned.first.questions.job_versions:
             modes = {False: spec["Mode"], True: one_off_jobs.scale(spec["Mode"], 0)}
             hidden["spec"]["Mode"] = inputs.apply(
                 planned.final, lambda plan: modes[plan.is_suspended]

@@ -145,7 +145,7 @@ class ServicePlans:
         asked: dict[str, Any] = {}
         if questions.running:
             asked["running"] = self._observe(questions.running)
-        if questions.has_run_newer:
+        if questions.job_versions:
             asked["versions"] = self._read_versions(service)
         if questions.tags:
             find_digest = self._images.find_digest

@@ -20,7 +20,7 @@ from azure_swarm.operate.releases import (
 from azure_swarm.operate.stack import events, passphrase, release_state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-from azure_swarm.releases import record, versions
+from azure_swarm.releases import record
 
 
 def run(
@@ -191,7 +191,7 @@ def _make_plan(
     times = dict.fromkeys(images.keys() - untested.keys(), release.origin.time)
     sources = _list_sources(promoted, untested)
     for name, hold in current.holds.items():
-        if name in images and hold.applies_to(versions.Version("", sources[name])):
+        if name in images and hold.applies_to_source(sources[name]):
             images[name] = hold.target.image
             times.pop(name, None)
             remarks.append(

@@ -44,7 +44,7 @@ def _answer(stack, situation, name, questions):
         answers["image"] = cases.make_image(running, reported["image"])
         failed = reported.get("failed", "")
         answers["failed_image"] = failed and cases.make_image(running, failed)
-    if questions.has_run_newer:
+    if questions.job_versions:
         answers["deployed"] = stack.versions.get(name)
         answers["requested"] = situation.services[name].version
     for one in questions.tags:

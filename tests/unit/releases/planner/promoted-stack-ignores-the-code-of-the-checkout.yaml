@@ -4,5 +4,5 @@ history:
   - promote: {web: {code: v1, port: 80}}
 checkout: {web: {code: v2, port: 8080}, cache: "redis:8"}
 expect:
-  web: {state: promoted, port: 80, reasons: [PORT_KEPT]}
+  web: {state: older, port: 80, reasons: [PORT_KEPT]}
   cache: requested

@@ -6,4 +6,4 @@ command: promote
 promoted: {web: {code: v2, port: 80}}
 checkout: {web: {code: v3, port: 8080}}
 expect:
-  web: {state: promoted, port: 80, reasons: [PORT_KEPT]}
+  web: {state: older, port: 80, reasons: [PORT_KEPT]}
