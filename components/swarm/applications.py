@@ -9,7 +9,7 @@ import pulumi
 
 from azure_swarm import compose, defaults, sites
 from azure_swarm.arm import images
-from azure_swarm.components import inputs, options, validators
+from azure_swarm.components import inputs, options, stack_hints, validators
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import (
     compose_stack,
@@ -142,7 +142,7 @@ def read(
         apply_defaults(rules, projects, own, labelled, engine, update)
         if rules.keeps_container_logs:
             log_retention.keep_logs(applications.models, hosts.cloud_config)
-        if env_values.is_deploying_to_azure():
+        if stack_hints.is_deploying_to_azure():
             for warning in untracked_files.check(projects, rules):
                 pulumi.warn(warning)
         if is_alone:
@@ -236,7 +236,7 @@ def _make_routes(
             raise
         raise inputs.ComponentError(
             f"{error} Only this application's labels were read. If they refer to another "
-            f"application, deploy all of them with '{env_values.make_hints().make('up')}'."
+            f"application, deploy all of them with '{stack_hints.make().make('up')}'."
         ) from error
 
 

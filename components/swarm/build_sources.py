@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 import pulumi
 
+from azure_swarm.components import stack_hints
 from azure_swarm.components.registry import build_context, container_image
-from azure_swarm.components.swarm import env_values
 
 _SHOWN_PATHS = 3
 
@@ -28,7 +28,7 @@ def declare(
     untracked = build_context.list_untracked(context, context / args["dockerfile"])
     skipped = {*untracked, *list_settings(context, compose_files)}
     image = container_image.ContainerImage(name, args, opts, not_source=skipped)
-    if untracked and env_values.is_deploying_to_azure():
+    if untracked and stack_hints.is_deploying_to_azure():
         _warn(image, untracked)
     return image
 

@@ -32,6 +32,7 @@ from azure_swarm.components.swarm import (
     service_plans,
     storage,
     swarm_cluster,
+    update_order,
     update_start,
     upgrades,
     volume_names,
@@ -659,7 +660,7 @@ class ComposeStack(pulumi.ComponentResource):
         container = spec["TaskTemplate"]["ContainerSpec"]
         view = Service(spec)
 
-        if storage.stop_first(spec):
+        if update_order.stop_first(spec):
             pulumi.warn(
                 f"Service '{self._make_name(service)}' gets 'order: stop-first', since two "
                 "tasks would write to the same files. It has downtime during each update.",

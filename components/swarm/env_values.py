@@ -1,13 +1,12 @@
 """How a stack's variables and env files combine, and the advice about missing files."""
 
 import contextlib
-import dataclasses
-import os
 import pathlib
 
 import pulumi
 
-from azure_swarm import compose, defaults, hints, plugins, user_files, wording
+from azure_swarm import compose, defaults, user_files, wording
+from azure_swarm.components import stack_hints
 from azure_swarm.compose import env_files, env_sources
 
 
@@ -37,26 +36,13 @@ def report_unread(project: compose.Project) -> None:
             if user_files.read(file) != stored.read(file):
                 pulumi.info(
                     f"The local {env_sources.show(file)} is not read, because the stack "
-                    f"stores its own. '{make_hints().env('set', 'NAME')}' changes an entry."
+                    f"stores its own. '{stack_hints.make().env('set', 'NAME')}' changes an entry."
                 )
-
-
-def is_deploying_to_azure() -> bool:
-    """True if Pulumi runs the program outside the sandbox, with or without our command."""
-    return plugins.is_run_by_pulumi() and "SANDBOX_PULUMI" not in os.environ
-
-
-def make_hints() -> hints.Hints:
-    """Return the builder of suggested CLI commands for this stack, also under plain `pulumi`."""
-    if not plugins.is_run_by_pulumi():
-        return hints.current()
-    cloud = "azure" if is_deploying_to_azure() else "sandbox"
-    return dataclasses.replace(hints.current(), stack=pulumi.get_stack(), cloud=cloud)
 
 
 def advise_on_missing(file: pathlib.Path) -> str:
     """Return the sentence that says how to supply a missing env file."""
-    commands = make_hints()
+    commands = stack_hints.make()
     path = env_sources.show(file)
     if commands.cloud == "sandbox":
         return f"Create {path}, or copy it from a machine that has it."

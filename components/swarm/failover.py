@@ -13,9 +13,8 @@ import pulumi
 
 from azure_swarm import wording
 from azure_swarm.boot import host_names
-from azure_swarm.components import inputs, last_update
+from azure_swarm.components import inputs, last_update, stack_hints
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import env_values
 from azure_swarm.engine_api import disk, homes
 
 
@@ -66,4 +65,4 @@ def find_attachment(disk_name: str) -> Mapping[str, Any]:
 
 
 def _make_command(host: str) -> str:
-    return env_values.make_hints().make("recover", TO=host)
+    return stack_hints.make().make("recover", TO=host)

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 import pulumi
 
 from azure_swarm import compose, defaults, hints, plugins, program_runs, wording
-from azure_swarm.components import notes
-from azure_swarm.components.swarm import env_values, secret_values
+from azure_swarm.components import notes, stack_hints
+from azure_swarm.components.swarm import secret_values
 from azure_swarm.compose import env_sources
 
 
@@ -19,7 +19,7 @@ def suggest_latest_defaults(rules: defaults.Defaults) -> None:
         return
     if next(_count_suggestions()):
         return
-    command = env_values.make_hints().configure(defaults.SETTING, str(defaults.LATEST))
+    command = stack_hints.make().configure(defaults.SETTING, str(defaults.LATEST))
     edit = wording.find_edit(defaults.SETTING, defaults.LATEST)
     advice = f"{edit}." if edit else f"run: {command}"
     example = "undoing failed updates"
@@ -61,7 +61,7 @@ def make_check_command(project: compose.Project) -> str:
     Return an empty string if the application uses secrets of a sandbox. The command reads
     only the stack's file, and a sandbox stores its secrets elsewhere.
     """
-    commands = env_values.make_hints()
+    commands = stack_hints.make()
     given = project.given
     # Reading the values of the variables would mark all of them as used.
     secret_variables = secret_values.make_environment(given.environment).outputs

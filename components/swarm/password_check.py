@@ -12,9 +12,8 @@ from typing import Any
 import pulumi
 
 from azure_swarm import compose, failures, hints, plugins
-from azure_swarm.components import last_update
+from azure_swarm.components import last_update, stack_hints
 from azure_swarm.components.swarm import (
-    env_values,
     secret_values,
     swarm_cluster,
     swarm_queries,
@@ -69,7 +68,7 @@ class PasswordCheck:
             contents[reference] = contents[names.name_content(inputs)] = data
         # A preview environment has a Pulumi stack of its own, which no command can select.
         is_ours = hints.VARIABLE in os.environ
-        commands = hints.current() if is_ours else env_values.make_hints()
+        commands = hints.current() if is_ours else stack_hints.make()
         arguments = {
             "services": pulumi.Output.secret(await _resolve(self._hidden)),
             "contents": pulumi.Output.secret(contents),

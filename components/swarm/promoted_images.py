@@ -6,8 +6,8 @@ from collections.abc import Mapping
 import pulumi
 
 from azure_swarm import wording
+from azure_swarm.components import stack_hints
 from azure_swarm.components.registry import copied_image, stack_images
-from azure_swarm.components.swarm import env_values
 from azure_swarm.releases import record, requests, updates
 
 
@@ -56,7 +56,7 @@ def choose(
             )
 
     if not update.request.promotion and not promotion.is_complete:
-        commands = env_values.make_hints()
+        commands = stack_hints.make()
         pulumi.warn(
             "The last promotion or 'up --build' did not finish, so services keep their "
             "running images. To deploy a complete release, run "

@@ -10,7 +10,8 @@ import pulumi
 
 import azure_swarm
 from azure_swarm import failures, plugins, wording
-from azure_swarm.components.swarm import declarations, env_values
+from azure_swarm.components import stack_hints
+from azure_swarm.components.swarm import declarations
 from azure_swarm.releases import (
     baselines,
     origins,
@@ -98,7 +99,7 @@ class ReleaseRecord(pulumi.ComponentResource):
             self._update, results, self._platform, self._checkout, checkouts
         )
         if not outcome.failed and (unreleased := outcome.list_unreleased()):
-            command = self._update.record.suggest_deployment(env_values.make_hints())
+            command = self._update.record.suggest_deployment(stack_hints.make())
             pulumi.warn(
                 f"This update is not a release, because it keeps unreleased images: "
                 f"{', '.join(unreleased)}. The services may run mixed versions. To deploy "

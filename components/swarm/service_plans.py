@@ -10,9 +10,8 @@ from typing import Any
 import pulumi
 
 from azure_swarm import compose, failures
-from azure_swarm.components import inputs, last_update
+from azure_swarm.components import inputs, last_update, stack_hints
 from azure_swarm.components.swarm import (
-    env_values,
     secret_values,
     service_images,
     swarm_queries,
@@ -67,7 +66,7 @@ class ServicePlans:
 
         first = planner.plan(self._situation)
         self._explainer = explanations.Explainer(
-            cluster.update, first, env_values.make_hints()
+            cluster.update, first, stack_hints.make()
         )
         for name in keys:
             if refusal := self._find_refusal(name, first[name]):

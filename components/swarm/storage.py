@@ -5,10 +5,10 @@ last update put them.
 """
 
 from collections.abc import Iterator, Mapping
-from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.components.host import present
+from azure_swarm.components.swarm import update_order
 from azure_swarm.engine_api import (
     ApiObject,
     Service,
@@ -16,33 +16,7 @@ from azure_swarm.engine_api import (
     disk,
     homes,
     mounts,
-    overlap,
 )
-
-POLICIES = ("UpdateConfig", "RollbackConfig")
-"""The fields of a ServiceSpec that have an update order."""
-
-
-def stop_first(spec: dict[str, Any]) -> bool:
-    """Switch a service to stop-first if it must, and return whether the spec changed."""
-    if not must_stop_first(spec):
-        return False
-    for field in POLICIES:
-        if field in spec:
-            spec[field] = {**spec[field], "Order": "stop-first"}
-    return True
-
-
-def must_stop_first(spec: ApiObject) -> bool:
-    """True if start-first would let a second task write to a service's files without consent."""
-    has_two_writers = _starts_first(spec) and bool(homes.list_written(spec))
-    return has_two_writers and not overlap.is_allowed(spec)
-
-
-def _starts_first(spec: ApiObject) -> bool:
-    """True if a single-task service uses `start-first` for updates or rollbacks."""
-    orders = [(spec.get(field) or {}).get("Order") for field in POLICIES]
-    return Service(spec).is_single and "start-first" in orders
 
 
 def stays_on_hosts(spec: ApiObject) -> bool:
@@ -51,7 +25,7 @@ def stays_on_hosts(spec: ApiObject) -> bool:
     Its updates may have left files on several hosts, and only the user knows which copy is
     valid.
     """
-    if not _starts_first(spec) or homes.is_tied_to_storage(spec):
+    if not update_order.doubles_task(spec) or homes.is_tied_to_storage(spec):
         return False
     return any(map(_has_volume_on_hosts, present.list_specs(spec["Name"])))
 

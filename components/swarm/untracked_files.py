@@ -9,8 +9,7 @@ import shlex
 from collections.abc import Iterator, Sequence
 
 from azure_swarm import compose, defaults, hints, lookups, wording
-from azure_swarm.components import inputs
-from azure_swarm.components.swarm import env_values
+from azure_swarm.components import inputs, stack_hints
 from azure_swarm.compose import env_sources
 
 
@@ -35,7 +34,7 @@ def check(projects: Sequence[compose.Project], rules: defaults.Defaults) -> list
 
 def _list_inputs(project: compose.Project) -> Iterator[tuple[pathlib.Path, str]]:
     """List the files that affect a deployment, each with advice to show if it is untracked."""
-    private = list_private(project, env_values.make_hints(), env_sources.find_root())
+    private = list_private(project, stack_hints.make(), env_sources.find_root())
     advice = "Store it in the stack, encrypted"
     if wording.find_own_runtime():
         advice += ", and pass that setting to your program's input (docs/programs.md)"

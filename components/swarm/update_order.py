@@ -10,7 +10,7 @@ from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import placement, storage
+from azure_swarm.components.swarm import placement
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import (
     ApiObject,
@@ -20,6 +20,8 @@ from azure_swarm.engine_api import (
     roles,
     rollout_status,
 )
+
+_POLICIES = ("UpdateConfig", "RollbackConfig")
 
 
 def start_web_first(
@@ -84,7 +86,29 @@ def has_health_check(model: compose.StackSpec, key: str) -> bool:
 
 def starts_first(spec: ApiObject) -> bool:
     """True if a service is deployed with the order `start-first`."""
-    return Service(spec).starts_first and not storage.must_stop_first(spec)
+    return Service(spec).starts_first and not _must_stop_first(spec)
+
+
+def stop_first(spec: dict[str, Any]) -> bool:
+    """Switch a service to stop-first if it must, and return whether the spec changed."""
+    if not _must_stop_first(spec):
+        return False
+    for field in _POLICIES:
+        if field in spec:
+            spec[field] = {**spec[field], "Order": "stop-first"}
+    return True
+
+
+def _must_stop_first(spec: ApiObject) -> bool:
+    """True if start-first would let a second task write to a service's files without consent."""
+    has_two_writers = doubles_task(spec) and bool(homes.list_written(spec))
+    return has_two_writers and not overlap.is_allowed(spec)
+
+
+def doubles_task(spec: ApiObject) -> bool:
+    """True if a single-task service uses `start-first` for updates or rollbacks."""
+    orders = [(spec.get(field) or {}).get("Order") for field in _POLICIES]
+    return Service(spec).is_single and "start-first" in orders
 
 
 def has_capacity(
@@ -133,5 +157,5 @@ def _find_doubt(
 
 
 def _start_first(spec: dict[str, Any]) -> None:
-    for policy in storage.POLICIES:
+    for policy in _POLICIES:
         spec[policy] = {"Parallelism": 1, "Order": "start-first"} | spec.get(policy, {})

@@ -9,12 +9,11 @@ import pulumi_azure_native.compute as compute
 
 from azure_swarm import compose, failures, plugins, program_runs, wording
 from azure_swarm.arm import shares
-from azure_swarm.components import inputs, last_update, validators
+from azure_swarm.components import inputs, last_update, stack_hints, validators
 from azure_swarm.components.azure import names, resources
 from azure_swarm.components.host import container_host, plans, present
 from azure_swarm.components.swarm import (
     disk_volumes,
-    env_values,
     failover,
     storage,
     swarm_cluster,
@@ -56,7 +55,7 @@ def refuse_empty_replacement(name: str, source: str, allowed: Sequence[str]) -> 
     if not source and not set(lost).issubset(allowed):
         raise inputs.ComponentError(
             "The data disk has been deleted. To recreate it from a backup, set the "
-            f"{wording.spell('storageSource')} that '{env_values.make_hints().make('backups')}' "
+            f"{wording.spell('storageSource')} that '{stack_hints.make().make('backups')}' "
             f"prints. To start with empty volumes, set {wording.spell('allowDataLoss')} to "
             f"{json.dumps(lost)} for one update."
         )
@@ -318,7 +317,7 @@ def _warn_of_ignored_source(name: str, source: str) -> None:
     creation = last_update.find("azure-native:compute:Disk", name).get("creationData")
     if not creation or creation.get("sourceResourceId", "").lower() == source.lower():
         return
-    restore = env_values.make_hints().make(
+    restore = stack_hints.make().make(
         "restore",
         VOLUME=" ".join(_list_stored(name)),
         FROM=source if "/snapshots/" in source.lower() else "SNAPSHOT_ID",
@@ -354,7 +353,7 @@ def _warn_of_kept_type(name: str, disk_id: str, wanted: str, host: str) -> None:
     if converted == current:
         return
     machine_id = f"{disk_id.rpartition('/disks/')[0]}/virtualMachines/{host}"
-    commands = env_values.make_hints()
+    commands = stack_hints.make()
     pulumi.warn(
         f"The data disk keeps its type {current}, because Azure converts a disk only while "
         f"its VM is stopped. To convert it, with downtime for {host}, run this after the "

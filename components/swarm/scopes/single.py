@@ -6,12 +6,11 @@ from typing import Any, NoReturn
 import pulumi
 
 from azure_swarm import sites
-from azure_swarm.components import inputs
+from azure_swarm.components import inputs, stack_hints
 from azure_swarm.components.host import present
 from azure_swarm.components.swarm import (
     applications,
     compose_stack,
-    env_values,
     exposure,
     forwarding,
     port_lists,
@@ -152,5 +151,5 @@ class ApplicationUpdate(full.FullUpdate):
         raise inputs.ComponentError(
             f"Application '{self._update.request.application}' cannot be released alone, because "
             f"{reason}. Nothing was changed. Undo that change, or deploy all applications "
-            f"from an up-to-date checkout with '{env_values.make_hints().make('up')}'."
+            f"from an up-to-date checkout with '{stack_hints.make().make('up')}'."
         )

@@ -9,9 +9,9 @@ from typing import Any
 import pulumi
 
 from azure_swarm import compose, failures, sites
-from azure_swarm.components import last_update
+from azure_swarm.components import last_update, stack_hints
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import env_values, secret_values, swarm_cluster
+from azure_swarm.components.swarm import secret_values, swarm_cluster
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import routing
 from azure_swarm.providers.swarm import sdk
@@ -114,7 +114,7 @@ class RouteChange:
         for name in filter(
             present.list_specs, sorted(needed - self._cluster.declared.services.keys())
         ):
-            commands = env_values.make_hints()
+            commands = stack_hints.make()
             advice = f"deploy the code of this checkout with '{commands.make('up')}'"
             if promotion := stored.promotion:
                 advice = (

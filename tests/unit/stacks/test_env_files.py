@@ -6,8 +6,8 @@ import subprocess
 import pytest
 
 from azure_swarm import arm, testing
-from azure_swarm.components import inputs, last_update
-from azure_swarm.components.swarm import env_values, missing_files
+from azure_swarm.components import inputs, last_update, stack_hints
+from azure_swarm.components.swarm import missing_files
 from azure_swarm.compose import env_sources
 from azure_swarm.engine_api import Service
 from tests import variations
@@ -92,7 +92,7 @@ def app(tmp_path, monkeypatch):
 
 @pytest.fixture
 def _on_azure(monkeypatch):
-    monkeypatch.setattr(env_values, "is_deploying_to_azure", lambda: True)
+    monkeypatch.setattr(stack_hints, "is_deploying_to_azure", lambda: True)
 
 
 @pytest.fixture(params=["recorded", "earlier release"])
