@@ -167,6 +167,9 @@ def _find_older_port(
     """Return the deployed backend port if older code needs it instead of the requested port."""
     update = situation.update
     port = service.deployed.backend_ports or update.routed_ports.get(service.name, "")
+    # After the loss of the swarm, only the release record has the port.
+    for version in update.record.list_working(service.name):
+        port = port or version.backend_ports
     tested = port
     requested = versions.split(service.spec.source, situation.configs)
     if hold:

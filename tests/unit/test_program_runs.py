@@ -11,7 +11,7 @@ def test_each_program_of_a_process_gets_a_value_of_its_own():
         get().append("declared")
         seen.append(list(get()))
 
-    testing.run(program)
-    testing.run(program)
+    testing.deploy(program)
+    testing.deploy(program)
 
     assert seen == [["declared"], ["declared"]]

@@ -62,7 +62,7 @@ class RouteChange:
 
     def finish(self, services: Mapping[str, pulumi.Resource]) -> compose.StackSpec:
         """Return the proxies' model, with the routes that suit the routed services' outcome."""
-        kept = self._cluster.update.kept_ports
+        kept = self._index_kept_ports()
         routes: pulumi.Output[str]
         if self._is_deployed:
             routes = self._declared.apply(lambda text: self._finish(text, services))
@@ -79,6 +79,11 @@ class RouteChange:
             outputs={**self._model.outputs, "SITES": routes},
         )
 
+    def _index_kept_ports(self) -> dict[str, str]:
+        """Return each service's planned backend port; empty if it gets the requested port."""
+        services = self._cluster.declared.services
+        return {name: service.planned.first.port for name, service in services.items()}
+
     async def _finish(
         self, declared: str, services: Mapping[str, pulumi.Resource]
     ) -> str:
@@ -86,9 +91,7 @@ class RouteChange:
         if any(service not in succeeded for service in services.values()):
             # Pulumi skips the proxies, so a rollback finds the old routes and their protection.
             return self._recorded or declared
-        planned = self._cluster.declared.services
-        ports = {name: planned[name].planned.first.port for name in planned}
-        declared = routing.move_ports(declared, ports)
+        declared = routing.move_ports(declared, self._index_kept_ports())
         held = await self._list_older(services)
         if not held or not (live := await self._read()):
             return declared

@@ -377,8 +377,8 @@ def test_the_jump_host_has_no_docker():
         ({"host_options": 1}, "host_options must be a HostOptions; got 1."),
         (
             {"sise": "x"},
-            "every input must be one of automation, availability_set, compress_user_data, host_options, "
-            "identity_id, ingress, network, protect, "
+            "every input must be one of automation, availability_set, compress_user_data, "
+            "has_same_settings, host_options, identity_id, ingress, network, protect, "
             "size, standby, zone; got 'sise'.",
         ),
     ],
