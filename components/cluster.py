@@ -25,19 +25,16 @@ from azure_swarm.components.registry import (
 from azure_swarm.components.swarm import (
     applications,
     compose_stack,
-    disk_volumes,
-    failover,
-    image_volumes,
     password_check,
-    port_lists,
-    promoted_images,
-    schedules,
     swarm_cluster,
-    update_start,
     volume_disk,
 )
+from azure_swarm.components.swarm.ports import port_lists
+from azure_swarm.components.swarm.releases import promoted_images, update_start
 from azure_swarm.components.swarm.scopes import full, requirements, single
+from azure_swarm.components.swarm.services import schedules
 from azure_swarm.components.swarm.sites import built_in, prerequisites, route_changes
+from azure_swarm.components.swarm.volumes import disk_volumes, failover, image_volumes
 from azure_swarm.compose import env_sources
 from azure_swarm.engine_api import ApiObject, disk, homes
 from azure_swarm.releases import requests, updates

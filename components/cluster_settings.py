@@ -16,7 +16,7 @@ from azure_swarm.components import cluster, inputs, options, validators
 from azure_swarm.components.azure import dns
 from azure_swarm.components.host import plan_options
 from azure_swarm.components.registry import existing_registry, private_registry
-from azure_swarm.components.swarm import port_lists
+from azure_swarm.components.swarm.ports import port_lists
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.engine_api import names
 from azure_swarm.providers import base

@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     import pulumi
 
     from azure_swarm.components import cluster
-    from azure_swarm.components.swarm import secret_values
+    from azure_swarm.components.swarm.variables import secret_values
     from azure_swarm.stacks.settings import Settings
 
 

@@ -9,7 +9,7 @@ import pulumi
 # Commands import this module, and must not wait for Azure's SDK.
 if TYPE_CHECKING:
     from azure_swarm.components import cluster
-    from azure_swarm.components.swarm import secret_values
+    from azure_swarm.components.swarm.variables import secret_values
 
 REQUEST = "azure-swarm-cli:readValues"
 """The config key with which a command asks a program for its values, in a run against mocks."""

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 
 from azure_swarm import compose
-from azure_swarm.components.swarm import untracked_files
+from azure_swarm.components.swarm.variables import untracked_files
 from azure_swarm.compose import debug_settings, dockerfiles
 from azure_swarm.scaffold import images, kinds
 

@@ -3,7 +3,7 @@
 import copy
 
 from azure_swarm import compose
-from azure_swarm.components.swarm import update_order
+from azure_swarm.components.swarm.services import update_order
 from azure_swarm.engine_api import Service, disk, homes, overlap
 from azure_swarm.scaffold import choices, override
 

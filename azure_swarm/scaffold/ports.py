@@ -4,7 +4,7 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 
 from azure_swarm import compose
-from azure_swarm.components.swarm import port_lists
+from azure_swarm.components.swarm.ports import port_lists
 from azure_swarm.engine_api import Service, databases, names, roles
 from azure_swarm.scaffold import choices, kinds, override
 

@@ -15,7 +15,7 @@ import yaml
 
 from azure_swarm import compose, hints, operate, pulumi_files, user_files
 from azure_swarm.components import inputs
-from azure_swarm.components.swarm import port_lists
+from azure_swarm.components.swarm.ports import port_lists
 from azure_swarm.engine_api import homes
 from azure_swarm.operate import projects, settings_files
 from azure_swarm.scaffold import (

@@ -15,7 +15,8 @@ from typing import Any
 
 from azure_swarm import compose, hints, stacks, testing
 from azure_swarm.arm import costs, sizes
-from azure_swarm.components.swarm import compose_stack, untracked_files
+from azure_swarm.components.swarm import compose_stack
+from azure_swarm.components.swarm.variables import untracked_files
 from azure_swarm.compose import debug_settings, env_sources
 from azure_swarm.operate import settings_files
 from azure_swarm.scaffold import trial

@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, TypeVar
 
 from azure_swarm import compose, pulumi_files
-from azure_swarm.components.swarm import secret_values
+from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import env_files, env_sources, secret_texts, stand_ins
 from azure_swarm.operate import program_values
 

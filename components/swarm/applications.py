@@ -11,22 +11,21 @@ from azure_swarm import compose, defaults, sites
 from azure_swarm.arm import images
 from azure_swarm.components import inputs, options, stack_hints, validators
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import (
-    compose_stack,
-    disk_volumes,
-    env_values,
-    image_volumes,
+from azure_swarm.components.swarm import compose_stack, volume_disk, workloads
+from azure_swarm.components.swarm.services import (
     log_retention,
     rollout_speed,
     schedules,
-    secret_values,
     start_periods,
-    untracked_files,
     update_order,
-    volume_disk,
-    workloads,
 )
 from azure_swarm.components.swarm.sites import built_in
+from azure_swarm.components.swarm.variables import (
+    env_values,
+    secret_values,
+    untracked_files,
+)
+from azure_swarm.components.swarm.volumes import disk_volumes, image_volumes
 from azure_swarm.compose import env_sources, stand_ins
 from azure_swarm.engine_api import Service, routing
 from azure_swarm.releases import updates, versions

@@ -14,29 +14,33 @@ from azure_swarm import compose, failures
 from azure_swarm.components import inputs, notes, validators
 from azure_swarm.components.host import present
 from azure_swarm.components.registry import container_image, copied_image
-from azure_swarm.components.swarm import (
+from azure_swarm.components.swarm import notices, password_check, swarm_cluster
+from azure_swarm.components.swarm.releases import (
     declarations,
-    disk_volumes,
-    env_values,
-    hidden_code,
-    hostnames,
-    image_volumes,
-    missing_files,
-    missing_outputs,
-    notices,
-    password_check,
     running_applications,
-    schedules,
-    secret_values,
     service_images,
     service_plans,
-    storage,
-    swarm_cluster,
-    update_order,
     update_start,
+)
+from azure_swarm.components.swarm.services import (
+    hostnames,
+    schedules,
+    update_order,
     upgrades,
-    volume_names,
     worker_watch,
+)
+from azure_swarm.components.swarm.variables import (
+    env_values,
+    missing_files,
+    missing_outputs,
+    secret_values,
+)
+from azure_swarm.components.swarm.volumes import (
+    disk_volumes,
+    hidden_code,
+    image_volumes,
+    storage,
+    volume_names,
 )
 from azure_swarm.compose import data_folders, env_sources
 from azure_swarm.engine_api import ApiObject, Service, comparison, disk, one_off_jobs

@@ -9,7 +9,7 @@ import pulumi
 
 from azure_swarm import compose, defaults, hints, plugins, program_runs, wording
 from azure_swarm.components import notes, stack_hints
-from azure_swarm.components.swarm import secret_values
+from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import env_sources
 
 

@@ -13,11 +13,8 @@ import pulumi
 
 from azure_swarm import compose, failures, hints, plugins
 from azure_swarm.components import last_update, stack_hints
-from azure_swarm.components.swarm import (
-    secret_values,
-    swarm_cluster,
-    swarm_queries,
-)
+from azure_swarm.components.swarm import swarm_cluster, swarm_queries
+from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.engine_api import ApiObject, accounts, names
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import record

@@ -12,17 +12,14 @@ from azure_swarm import boot, compose, defaults, failures
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import (
+from azure_swarm.components.swarm import notices, workloads
+from azure_swarm.components.swarm.releases import (
     declarations,
-    disk_volumes,
-    host_changes,
-    notices,
-    placement,
     release_record,
-    storage,
     update_start,
-    workloads,
 )
+from azure_swarm.components.swarm.services import host_changes, placement
+from azure_swarm.components.swarm.volumes import disk_volumes, storage
 from azure_swarm.engine_api import disk, homes
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import requests, updates

@@ -12,12 +12,8 @@ from azure_swarm.arm import shares
 from azure_swarm.components import inputs, last_update, stack_hints, validators
 from azure_swarm.components.azure import names, resources
 from azure_swarm.components.host import container_host, plans, present
-from azure_swarm.components.swarm import (
-    disk_volumes,
-    failover,
-    storage,
-    swarm_cluster,
-)
+from azure_swarm.components.swarm import swarm_cluster
+from azure_swarm.components.swarm.volumes import disk_volumes, failover, storage
 from azure_swarm.engine_api import disk, homes
 from azure_swarm.providers.swarm import sdk
 

@@ -7,16 +7,14 @@ import pulumi
 
 from azure_swarm import compose, defaults
 from azure_swarm.components.host import plans, present
-from azure_swarm.components.swarm import (
+from azure_swarm.components.swarm.services import (
     addresses,
-    database_images,
-    disk_volumes,
     placement,
-    secret_values,
     start_periods,
-    storage,
     update_order,
 )
+from azure_swarm.components.swarm.variables import secret_values
+from azure_swarm.components.swarm.volumes import database_images, disk_volumes, storage
 from azure_swarm.engine_api import databases, mounts
 from azure_swarm.releases import updates
 

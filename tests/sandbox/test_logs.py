@@ -15,7 +15,7 @@ import yaml
 from azure_swarm import boot, ssh
 from azure_swarm.boot import container_logs, upkeep
 from azure_swarm.cli.commands import logs
-from azure_swarm.components.swarm import log_retention
+from azure_swarm.components.swarm.services import log_retention
 from azure_swarm.operate import connections
 from azure_swarm.operate.logs import host_logs
 from tests import checkout

@@ -6,7 +6,7 @@ from unittest import mock
 import pytest
 
 from azure_swarm.components.network import ingress
-from azure_swarm.components.swarm import disk_volumes
+from azure_swarm.components.swarm.volumes import disk_volumes
 from tests import checkout
 from tests.team import released_version
 from tests.team.own_programs import DB, FAST, WEB, Program

@@ -2,7 +2,7 @@
 
 import pytest
 
-from azure_swarm.components.swarm import hidden_code
+from azure_swarm.components.swarm.volumes import hidden_code
 from azure_swarm.engine_api import homes
 from azure_swarm.providers.swarm.transport import image_configs
 from tests.team import outages, released_version

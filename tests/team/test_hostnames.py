@@ -2,7 +2,7 @@
 
 import pytest
 
-from azure_swarm.components.swarm import hostnames
+from azure_swarm.components.swarm.services import hostnames
 from azure_swarm.engine_api import Service, Task
 from tests.team import outages, runbooks
 from tests.team.data_story import LARGER, UP, Story, service

@@ -2,7 +2,7 @@
 
 import pytest
 
-from azure_swarm.components.swarm import log_retention
+from azure_swarm.components.swarm.services import log_retention
 from tests.team.lab import FAST, WEB
 
 APP = {"image": "app:1", "deploy": FAST}

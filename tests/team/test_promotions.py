@@ -4,7 +4,7 @@ import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ed25519
 
-from azure_swarm.components.swarm import release_record
+from azure_swarm.components.swarm.releases import release_record
 from azure_swarm.operate.releases import swarm_list
 from tests.team import notes
 from tests.team.lab import WEB

@@ -223,7 +223,8 @@ def load_projects(stack: Stack) -> dict[str, compose.Project]:
     """Load the compose files of each application with a stack's variables."""
     # Imported here because every command would wait for Pulumi's SDK.
     from azure_swarm.components import inputs
-    from azure_swarm.components.swarm import compose_stack, secret_values
+    from azure_swarm.components.swarm import compose_stack
+    from azure_swarm.components.swarm.variables import secret_values
     from azure_swarm.operate import program_values
 
     settings = stack.settings

@@ -6,7 +6,7 @@ from azure_swarm import compose
 from azure_swarm.boot import host_names
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import placement
+from azure_swarm.components.swarm.services import placement
 from azure_swarm.compose import aliases
 from azure_swarm.compose.model import Notice
 from azure_swarm.engine_api import ApiObject, NodeFacts

@@ -8,17 +8,12 @@ from typing import Any
 
 from azure_swarm import compose, defaults, sites
 from azure_swarm.components import inputs
-from azure_swarm.components.swarm import (
-    applications,
-    compose_stack,
-    env_values,
-    image_volumes,
-    log_retention,
-    secret_values,
-    update_order,
-)
+from azure_swarm.components.swarm import applications, compose_stack
 from azure_swarm.components.swarm.branches import checks
+from azure_swarm.components.swarm.services import log_retention, update_order
 from azure_swarm.components.swarm.sites import built_in
+from azure_swarm.components.swarm.variables import env_values, secret_values
+from azure_swarm.components.swarm.volumes import image_volumes
 from azure_swarm.compose import aliases, env_sources, errors
 from azure_swarm.compose.model import LocalPath
 from azure_swarm.engine_api import ApiObject, Service, automation, disk, names

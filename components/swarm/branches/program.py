@@ -8,13 +8,10 @@ import pulumi
 import pulumi_docker as docker
 
 from azure_swarm.components.registry import container_image
-from azure_swarm.components.swarm import (
-    compose_stack,
-    declarations,
-    host_changes,
-    swarm_cluster,
-)
+from azure_swarm.components.swarm import compose_stack, swarm_cluster
 from azure_swarm.components.swarm.branches import isolation
+from azure_swarm.components.swarm.releases import declarations
+from azure_swarm.components.swarm.services import host_changes
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import record, updates
 

@@ -8,19 +8,17 @@ import pulumi
 from azure_swarm import defaults
 from azure_swarm.components import notes, options
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import (
-    applications,
-    compose_stack,
-    disk_volumes,
+from azure_swarm.components.swarm import applications, compose_stack, swarm_cluster
+from azure_swarm.components.swarm.ports import (
     exposure,
     forwarding,
     port_lists,
     readiness,
-    schedules,
-    swarm_cluster,
 )
 from azure_swarm.components.swarm.scopes import requirements
+from azure_swarm.components.swarm.services import schedules
 from azure_swarm.components.swarm.sites import built_in
+from azure_swarm.components.swarm.volumes import disk_volumes
 from azure_swarm.releases import updates
 
 

@@ -9,12 +9,8 @@ from typing import Any
 
 from azure_swarm import sites
 from azure_swarm.boot import automation as host_automation
-from azure_swarm.components.swarm import (
-    applications,
-    compose_stack,
-    forwarding,
-    readiness,
-)
+from azure_swarm.components.swarm import applications, compose_stack
+from azure_swarm.components.swarm.ports import forwarding, readiness
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import Service, automation, mounts
 from azure_swarm.releases import baselines, record, updates, versions

@@ -8,16 +8,14 @@ import pulumi
 from azure_swarm import sites
 from azure_swarm.components import inputs, stack_hints
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import (
-    applications,
-    compose_stack,
+from azure_swarm.components.swarm import applications, compose_stack, swarm_cluster
+from azure_swarm.components.swarm.ports import (
     exposure,
     forwarding,
     port_lists,
     readiness,
-    running_applications,
-    swarm_cluster,
 )
+from azure_swarm.components.swarm.releases import running_applications
 from azure_swarm.components.swarm.scopes import full, requirements
 from azure_swarm.engine_api import Service
 from azure_swarm.releases import record, updates

@@ -18,7 +18,8 @@ import yaml
 from azure_swarm import compose, sites
 from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.azure import dns
-from azure_swarm.components.swarm import compose_stack, secret_values
+from azure_swarm.components.swarm import compose_stack
+from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import scalars
 from azure_swarm.sites import rules
 

@@ -11,7 +11,8 @@ import pulumi
 from azure_swarm import compose, failures, sites
 from azure_swarm.components import last_update, stack_hints
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import secret_values, swarm_cluster
+from azure_swarm.components.swarm import swarm_cluster
+from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import routing
 from azure_swarm.providers.swarm import sdk

@@ -17,7 +17,7 @@ from azure_swarm import operate, testing
 from azure_swarm.boot import host_names
 from azure_swarm.cli.commands import recover, restore
 from azure_swarm.components import inputs, last_update
-from azure_swarm.components.swarm import image_volumes
+from azure_swarm.components.swarm.volumes import image_volumes
 from azure_swarm.operate.stack import pulumi_cli, state, takeover
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit

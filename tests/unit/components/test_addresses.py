@@ -4,7 +4,8 @@ import pytest
 
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import addresses, compose_stack
+from azure_swarm.components.swarm import compose_stack
+from azure_swarm.components.swarm.services import addresses
 from tests.unit.components import samples
 from tests.unit.stacks import environments
 

@@ -7,8 +7,8 @@ import yaml
 
 from azure_swarm import compose
 from azure_swarm.components import inputs
-from azure_swarm.components.swarm import log_retention
 from azure_swarm.components.swarm.branches import isolation
+from azure_swarm.components.swarm.services import log_retention
 from azure_swarm.engine_api import Service, automation, disk, names
 
 SITE = {

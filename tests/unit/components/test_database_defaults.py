@@ -6,7 +6,8 @@ import pytest
 import yaml
 
 from azure_swarm import AccessOptions, Cluster, HostOptions, testing
-from azure_swarm.components.swarm import hostnames, image_volumes
+from azure_swarm.components.swarm.services import hostnames
+from azure_swarm.components.swarm.volumes import image_volumes
 from azure_swarm.engine_api import Service
 
 SECOND = 10**9

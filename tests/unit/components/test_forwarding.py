@@ -8,7 +8,8 @@ import yaml
 from azure_swarm import testing
 from azure_swarm.components import cluster, options
 from azure_swarm.components.host import plans, present
-from azure_swarm.components.swarm import compose_stack, forwarding
+from azure_swarm.components.swarm import compose_stack
+from azure_swarm.components.swarm.ports import forwarding
 
 _BALANCER = "azure-native:network:LoadBalancer"
 _HOSTS = [

@@ -11,7 +11,8 @@ import yaml
 from azure_swarm.arm import sizes
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import compose_stack, placement
+from azure_swarm.components.swarm import compose_stack
+from azure_swarm.components.swarm.services import placement
 from tests.unit.components import samples
 from tests.unit.stacks import environments
 

@@ -10,7 +10,7 @@ import yaml
 from azure_swarm import testing
 from azure_swarm.components import cluster, options
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import port_lists
+from azure_swarm.components.swarm.ports import port_lists
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.policy import network
 from tests import command_line

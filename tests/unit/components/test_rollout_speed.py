@@ -5,7 +5,7 @@ import yaml
 
 from azure_swarm import AccessOptions, Cluster, HostOptions, testing
 from azure_swarm.components import last_update
-from azure_swarm.components.swarm import image_volumes
+from azure_swarm.components.swarm.volumes import image_volumes
 from azure_swarm.engine_api import Service
 
 SECOND = 10**9

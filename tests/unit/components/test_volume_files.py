@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from azure_swarm import compose
-from azure_swarm.components.swarm import volume_files
+from azure_swarm.components.swarm.volumes import volume_files
 
 _APP = "FROM python\nWORKDIR /app\nCOPY . .\n"
 _BUILD = "FROM golang AS build\nWORKDIR /src\nCOPY src .\nRUN make\nFROM scratch\n"

@@ -16,7 +16,7 @@ KNOW_THE_TEMPLATE = {
     "azure_swarm/engine_api/automation.py": "hosts run it",
     "azure_swarm/compose/service_specs.py": "builds specs",
     "components/swarm/compose_stack.py": "builds specs",
-    "components/swarm/log_retention.py": "builds specs",
+    "components/swarm/services/log_retention.py": "builds specs",
     "azure_swarm/operate/deployment/drift.py": "names a path in Pulumi's diff",
     "components/swarm/sites/built_in.py": "builds specs",
     "azure_swarm/operate/hosts/one_off.py": "builds specs",
@@ -29,7 +29,7 @@ KNOW_THE_TEMPLATE = {
     "azure_swarm/providers/swarm/types/service.py": "names paths in Pulumi's diff",
     "azure_swarm/policy/services.py": "names paths, as for every other resource",
     "azure_swarm/releases/versions.py": "groups the paths of a spec into parts",
-    "components/swarm/missing_files.py": "names the paths of running values",
+    "components/swarm/variables/missing_files.py": "names the paths of running values",
 }
 
 

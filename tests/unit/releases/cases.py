@@ -151,7 +151,7 @@ class Stack:
             del self.specs[name], self.versions[name]
 
     def make_situation(self):
-        """Return the planner's inputs, as components/swarm/service_plans.py gathers them."""
+        """Return the planner's inputs, as components/swarm/releases/service_plans.py gathers them."""
         checkout = self._read(self.case["checkout"])
         command, *options = self.case.get("command", "up").split()
         flags = {option[2:].replace("-", "_"): True for option in options}

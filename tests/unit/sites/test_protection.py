@@ -4,7 +4,7 @@ import pytest
 
 from azure_swarm import compose, sites
 from azure_swarm.components import inputs
-from azure_swarm.components.swarm import secret_values
+from azure_swarm.components.swarm.variables import secret_values
 from tests.unit.sites import cases
 
 EXPOSED = cases.read("exposed.yaml")

@@ -3,7 +3,8 @@
 import pytest
 
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import compose_stack, placement
+from azure_swarm.components.swarm import compose_stack
+from azure_swarm.components.swarm.services import placement
 
 _SOCKET = "volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro']"
 _TRAEFIK = f"image: 'traefik:v3', {_SOCKET}"

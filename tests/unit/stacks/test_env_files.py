@@ -7,7 +7,7 @@ import pytest
 
 from azure_swarm import arm, testing
 from azure_swarm.components import inputs, last_update, stack_hints
-from azure_swarm.components.swarm import missing_files
+from azure_swarm.components.swarm.variables import missing_files
 from azure_swarm.compose import env_sources
 from azure_swarm.engine_api import Service
 from tests import variations

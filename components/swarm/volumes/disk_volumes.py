@@ -7,7 +7,8 @@ from typing import Any
 from azure_swarm import compose, wording
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans, present
-from azure_swarm.components.swarm import placement, storage
+from azure_swarm.components.swarm.services import placement
+from azure_swarm.components.swarm.volumes import storage
 from azure_swarm.engine_api import Service, disk, homes
 
 

@@ -6,7 +6,7 @@ from typing import Any
 from azure_swarm.boot import host_names
 from azure_swarm.components import inputs, last_update
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import placement
+from azure_swarm.components.swarm.services import placement
 from azure_swarm.engine_api import Service, constraints, disk, homes
 from azure_swarm.providers.swarm import sdk
 

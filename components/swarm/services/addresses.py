@@ -13,7 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from azure_swarm import compose
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import placement
+from azure_swarm.components.swarm.services import placement
 
 _INGRESS = "net:ingress"
 # The first address of a subnet, the gateway and the broadcast address.

@@ -6,7 +6,7 @@ result depends on the previous state: a deployed volume keeps its name, or stays
 
 from azure_swarm import compose
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import image_volumes
+from azure_swarm.components.swarm.volumes import image_volumes
 from azure_swarm.engine_api import ApiObject, Service, homes, mounts, names
 
 # Marks a volume that must stay mounted even while its image cannot be read.

@@ -7,7 +7,7 @@ from typing import Any
 
 import pulumi
 
-from azure_swarm.components.swarm import service_plans
+from azure_swarm.components.swarm.releases import service_plans
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import plans
 

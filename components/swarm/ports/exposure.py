@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from azure_swarm import compose, sites, wording
 from azure_swarm.components import inputs, options
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import forwarding, port_lists
+from azure_swarm.components.swarm.ports import forwarding, port_lists
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import published_ports
 from azure_swarm.engine_api import Service, databases, routing

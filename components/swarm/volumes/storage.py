@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 
 from azure_swarm import compose
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import update_order
+from azure_swarm.components.swarm.services import update_order
 from azure_swarm.engine_api import (
     ApiObject,
     Service,

@@ -10,7 +10,7 @@ from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import placement
+from azure_swarm.components.swarm.services import placement
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import (
     ApiObject,

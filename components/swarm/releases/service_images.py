@@ -11,10 +11,8 @@ from azure_swarm import compose, failures, hints, wording
 from azure_swarm.components import inputs, last_update
 from azure_swarm.components.azure import names
 from azure_swarm.components.registry import container_image, copied_image
-from azure_swarm.components.swarm import (
-    build_sources,
-    swarm_queries,
-)
+from azure_swarm.components.swarm import swarm_queries
+from azure_swarm.components.swarm.releases import build_sources
 from azure_swarm.engine_api import Service, comparison
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.providers.swarm import sdk

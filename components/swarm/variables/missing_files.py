@@ -15,7 +15,8 @@ from typing import Any
 from azure_swarm import compose, failures
 from azure_swarm.components import inputs, last_update
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import env_values, upgrades
+from azure_swarm.components.swarm.services import upgrades
+from azure_swarm.components.swarm.variables import env_values
 from azure_swarm.compose import (
     behavior_changes,
     env_sources,

@@ -9,7 +9,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from azure_swarm import compose, wording
 from azure_swarm.components import inputs
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import placement, port_lists
+from azure_swarm.components.swarm.ports import port_lists
+from azure_swarm.components.swarm.services import placement
 from azure_swarm.compose.published_ports import name_ports
 
 # Azure's limit on load balancer rules per network interface. Each port needs one rule.

@@ -4,7 +4,7 @@ Without a health check, a task counts as running before its application has load
 """
 
 from azure_swarm import compose, defaults
-from azure_swarm.components.swarm import update_order
+from azure_swarm.components.swarm.services import update_order
 from azure_swarm.engine_api import Service, one_off_jobs
 
 _SECONDS = 20

@@ -13,11 +13,8 @@ import pulumi
 
 from azure_swarm import compose, failures
 from azure_swarm.components import inputs, last_update
-from azure_swarm.components.swarm import (
-    service_images,
-    service_plans,
-    volume_files,
-)
+from azure_swarm.components.swarm.releases import service_images, service_plans
+from azure_swarm.components.swarm.volumes import volume_files
 from azure_swarm.engine_api import Service, homes, mounts
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import origins, updates

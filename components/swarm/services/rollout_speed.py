@@ -12,7 +12,7 @@ import pulumi
 
 from azure_swarm import compose, defaults, wording
 from azure_swarm.components.host import plans, present
-from azure_swarm.components.swarm import placement, update_order
+from azure_swarm.components.swarm.services import placement, update_order
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service
 from azure_swarm.releases import record, updates

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from azure_swarm import compose, defaults, sites
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import forwarding
+from azure_swarm.components.swarm.ports import forwarding
 from azure_swarm.engine_api import Service
 from azure_swarm.releases import versions
 

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 
 from azure_swarm import compose
 from azure_swarm.components.registry import build_context
-from azure_swarm.components.swarm import build_sources
+from azure_swarm.components.swarm.releases import build_sources
 from azure_swarm.compose import dockerfiles, local_folders
 from azure_swarm.engine_api import Service
 

@@ -11,11 +11,9 @@ import pulumi
 
 from azure_swarm import compose, failures
 from azure_swarm.components import inputs, last_update, stack_hints
-from azure_swarm.components.swarm import (
-    secret_values,
-    service_images,
-    swarm_queries,
-)
+from azure_swarm.components.swarm import swarm_queries
+from azure_swarm.components.swarm.releases import service_images
+from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import Service, names
 from azure_swarm.providers.swarm import sdk

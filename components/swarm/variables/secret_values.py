@@ -8,7 +8,7 @@ import pulumi
 
 from azure_swarm import values
 from azure_swarm.components import inputs
-from azure_swarm.components.swarm import missing_outputs
+from azure_swarm.components.swarm.variables import missing_outputs
 from azure_swarm.compose import interpolation, scalars, secret_texts
 
 Variables = Mapping[str, str | int | pulumi.Output[Any]]

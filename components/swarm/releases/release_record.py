@@ -11,7 +11,7 @@ import pulumi
 import azure_swarm
 from azure_swarm import failures, plugins, wording
 from azure_swarm.components import stack_hints
-from azure_swarm.components.swarm import declarations
+from azure_swarm.components.swarm.releases import declarations
 from azure_swarm.releases import (
     baselines,
     origins,

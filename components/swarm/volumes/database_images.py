@@ -8,7 +8,7 @@ import re
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.components.swarm import image_volumes
+from azure_swarm.components.swarm.volumes import image_volumes
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import (
     Service,

@@ -10,7 +10,7 @@ import pulumi
 
 from azure_swarm import compose, defaults, wording
 from azure_swarm.components.host import present
-from azure_swarm.components.swarm import rollout_speed
+from azure_swarm.components.swarm.services import rollout_speed
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service, databases, one_off_jobs
 from azure_swarm.releases import record

@@ -1,0 +1,1 @@
+"""The ports that the load balancer forwards, and that are open to the internet."""

@@ -1,0 +1,1 @@
+"""The values that reach a compose file: variables, env files, secrets and outputs."""
