@@ -12,9 +12,15 @@ import pulumi
 from azure_swarm import defaults, failures, sites, transformations
 from azure_swarm.arm import images
 from azure_swarm.boot import automation
-from azure_swarm.components import inputs, options, part_options, validators
+from azure_swarm.components import (
+    inputs,
+    last_update,
+    options,
+    part_options,
+    validators,
+)
 from azure_swarm.components.azure import lock
-from azure_swarm.components.host import capacity, container_host, engine, plans, present
+from azure_swarm.components.host import capacity, container_host, engine, plans
 from azure_swarm.components.network import ingress as load_balancers
 from azure_swarm.components.network import network as networks
 from azure_swarm.components.registry import (
@@ -393,7 +399,7 @@ class Cluster(pulumi.ComponentResource):
     def _has_disk(self) -> bool:
         # Keep an existing data disk even if it is unused: services may need their data again.
         return bool(
-            self._applications.on_disk or present.find_disk_gib(self._disk_name)
+            self._applications.on_disk or last_update.find_disk_gib(self._disk_name)
         )
 
     def _begin_update(self) -> updates.Update:
@@ -511,7 +517,7 @@ class Cluster(pulumi.ComponentResource):
         # Closing all ports must not release the public IP address: DNS records point to it, and
         # `protect` prevents its deletion.
         is_listed = port_lists.AUTO not in self._public_ports
-        if is_idle and not (is_listed and present.has_balancer(f"{name}-lb")):
+        if is_idle and not (is_listed and last_update.has_balancer(f"{name}-lb")):
             return None
         args: load_balancers.IngressArgs = {
             "network": self.network,

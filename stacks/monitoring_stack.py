@@ -8,8 +8,7 @@ import pulumi
 import yaml
 
 from azure_swarm import compose
-from azure_swarm.components import cluster
-from azure_swarm.components.host import present
+from azure_swarm.components import cluster, last_update
 from azure_swarm.components.registry import build_context
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.engine_api import automation
@@ -47,7 +46,7 @@ def create(settings: Settings, deployed: cluster.Cluster) -> compose_stack.Compo
 def _explain_upgrade(model: compose.StackSpec) -> None:
     """Warn if the monitoring services restart because azure-swarm ships a new revision of them."""
     wanted = model.services.get("prometheus", {}).get("Labels", {}).get(_REVISION)
-    for spec in present.list_specs(f"{MONITORING}_prometheus"):
+    for spec in last_update.list_specs(f"{MONITORING}_prometheus"):
         if wanted in _CAUSES and spec.get("Labels", {}).get(_REVISION) != wanted:
             pulumi.warn(
                 f"With this version of azure-swarm, {_CAUSES[wanted]}. Its services "

@@ -5,8 +5,7 @@ from collections.abc import Iterable, Iterator
 import pulumi
 
 from azure_swarm import wording
-from azure_swarm.components import inputs
-from azure_swarm.components.host import present
+from azure_swarm.components import inputs, last_update
 from azure_swarm.engine_api import versions
 
 
@@ -20,7 +19,7 @@ def list_conflicts(version: str, hosts: Iterable[str]) -> Iterator[inputs.Confli
     if fault is None:
         return
     for host in hosts:
-        if version not in present.list_docker_versions(host):
+        if version not in last_update.list_docker_versions(host):
             expected = (
                 f"another version for host {host!r}, such as "
                 f"{versions.RECOMMENDED!r}, since this one {fault}"

@@ -18,9 +18,9 @@ import pulumi_azure_native.network as azure_network
 
 from azure_swarm import boot, custom_data, failures, ssh, wording
 from azure_swarm.arm import images, quotas, sizes
-from azure_swarm.components import inputs, options, validators
+from azure_swarm.components import inputs, last_update, options, validators
 from azure_swarm.components.azure import names, resources
-from azure_swarm.components.host import capacity, present, subnet_range
+from azure_swarm.components.host import capacity, subnet_range
 from azure_swarm.providers.swarm import sdk
 
 _OS_DISK = {
@@ -95,7 +95,7 @@ class Machine:
         others = [{"first": first, "number": number} for number in range(1, _NAMES)]
         own = [first, *(boot.add_generation(self.name, other) for other in others)]
 
-        hosts = list(present.list_hosts(self.name))
+        hosts = list(last_update.list_hosts(self.name))
         for host in hosts:
             if host.name in own:
                 # The name proves that the host booted with this specification.
@@ -107,7 +107,7 @@ class Machine:
         taken = {*(host.name for host in hosts), *self.host_options.replace_hosts}
         return next(name for name in own if name not in taken)
 
-    def list_differences(self, host: present.Host) -> list[str]:
+    def list_differences(self, host: last_update.Host) -> list[str]:
         """List the differences from this specification that require replacing a deployed host.
 
         The region and subnet are not compared, because they cannot change. Nor are the host's
@@ -127,7 +127,7 @@ class Machine:
 
     def _list_machine_differences(
         self,
-        host: present.Host,
+        host: last_update.Host,
         *,
         is_own: bool = False,
     ) -> list[str]:
@@ -137,7 +137,7 @@ class Machine:
         too. Without a record, every difference counts as such, unless the settings have changed.
         """
         found = self.compare(host.machine)
-        overrides = present.find_overrides(host.name)
+        overrides = last_update.find_overrides(host.name)
         if overrides is None:
             overrides = found if is_own or self.has_same_settings else {}
         differences = [fact for fact in found if found[fact] != overrides.get(fact)]
@@ -280,7 +280,7 @@ def create_machine(
     }
     acts_as = None
     # Pulumi's SDK fails on this input if an existing VM has no such output.
-    if identity_id and not present.has_machine(host_name):
+    if identity_id and not last_update.has_machine(host_name):
         acts_as = {"type": "UserAssigned", "user_assigned_identities": [identity_id]}
     transformed = _watch_inputs(parent)
     virtual_machine = compute.VirtualMachine(
@@ -322,7 +322,7 @@ def create_machine(
     plan = quotas.Machine(machine.name, machine.size, machine.zone, trusted)
     capacity.note_plan(virtual_machine, plan)
 
-    for host in present.list_hosts(machine.name):
+    for host in last_update.list_hosts(machine.name):
         if host.name != host_name:
             reasons = ", ".join(machine.list_differences(host)) or "other user-data"
             pulumi.log.info(f"Replaces '{host.name}': {reasons}.", virtual_machine)
@@ -338,7 +338,7 @@ def _record_overrides(
 
     Only the VM's outputs show the effect of `transforms`, which run in Pulumi's engine.
     """
-    recorded = present.find_overrides(host_name)
+    recorded = last_update.find_overrides(host_name)
     if recorded is not None:
         return recorded
     outputs = pulumi.Output.all(**{name: getattr(created, name) for name in _COMPARED})

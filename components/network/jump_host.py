@@ -10,9 +10,9 @@ import pulumi
 
 from azure_swarm import boot, ssh
 from azure_swarm.arm import images
-from azure_swarm.components import inputs, options, validators
+from azure_swarm.components import inputs, last_update, options, validators
 from azure_swarm.components.azure import resources
-from azure_swarm.components.host import machine, present
+from azure_swarm.components.host import machine
 from azure_swarm.components.network import public_address
 
 _DISK_GIB = 30
@@ -70,8 +70,8 @@ class JumpHost(pulumi.ComponentResource):
         # the keys must change.
         sealed_facts = boot.sealed_jump_host_facts(ssh.ADMIN_USER, software)
         sealed = dataclasses.replace(spec, user_data=sealed_facts)
-        if present.has_machine(sealed.make_host_name(place)):
-            if place.operators is None and not present.is_rotating_keys():
+        if last_update.has_machine(sealed.make_host_name(place)):
+            if place.operators is None and not last_update.is_rotating_keys():
                 spec = sealed
             else:
                 pulumi.info(

@@ -11,7 +11,6 @@ import pulumi_azure_native.network as azure_network
 from azure_swarm import defaults, ssh, wording
 from azure_swarm.components import inputs, last_update, options, validators
 from azure_swarm.components.azure import names, resources
-from azure_swarm.components.host import present
 from azure_swarm.components.network import (
     bastion,
     fixed,
@@ -165,7 +164,7 @@ class ClusterNetwork(pulumi.ComponentResource):
         # Keep managing the hosts' operator keys after the last operator is removed, so that the
         # last keys are revoked too.
         history: dict[str, object] = {}
-        if access.operators or present.had_operators(name):
+        if access.operators or last_update.had_operators(name):
             self.place = dataclasses.replace(self.place, operators=access.operator_keys)
             history["hadOperators"] = True
         if self.place.subnet == _SUBNET_OUTPUT:

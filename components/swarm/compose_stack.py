@@ -11,8 +11,7 @@ from typing import Annotated, Any, NotRequired, TypedDict
 import pulumi
 
 from azure_swarm import compose, failures
-from azure_swarm.components import inputs, notes, validators
-from azure_swarm.components.host import present
+from azure_swarm.components import inputs, last_update, notes, validators
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import notices, password_check, swarm_cluster
 from azure_swarm.components.swarm.releases import (
@@ -207,7 +206,7 @@ def convert_project(
     project: compose.Project,
     engine: int | None,
     access: image_volumes.Access | None = None,
-    deployed: data_folders.Deployed = present.list_specs,
+    deployed: data_folders.Deployed = last_update.list_specs,
 ) -> ComposeFiles:
     """Convert a loaded compose project to swarm specs and validate them.
 
@@ -225,7 +224,7 @@ def convert_project(
     for service, reason in volume_names.assign(model):
         notice = project.make_notice(("services", service), reason)
         # For a running service, the notice explains a change.
-        is_running = bool(present.list_specs(model.services[service]["Name"]))
+        is_running = bool(last_update.list_specs(model.services[service]["Name"]))
         model.warnings.append(notice if is_running else notice.make_preview_note())
     missing_files.refuse_losses(project, model)
     missing_outputs.guard(model)

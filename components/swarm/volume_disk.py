@@ -11,7 +11,7 @@ from azure_swarm import compose, failures, plugins, program_runs, wording
 from azure_swarm.arm import shares
 from azure_swarm.components import inputs, last_update, stack_hints, validators
 from azure_swarm.components.azure import names, resources
-from azure_swarm.components.host import container_host, plans, present
+from azure_swarm.components.host import container_host, plans
 from azure_swarm.components.swarm import swarm_cluster
 from azure_swarm.components.swarm.volumes import disk_volumes, failover, storage
 from azure_swarm.engine_api import disk, homes
@@ -35,7 +35,7 @@ def plan_disk(
     host has the `storage` label, the first host is labelled. However, if there is no disk
     yet and services already run with host-local volumes, the user must choose the host.
     """
-    exists = bool(present.find_disk_gib(name) or _list_lost(name))
+    exists = bool(last_update.find_disk_gib(name) or _list_lost(name))
     is_chosen = any(homes.STORAGE_LABEL in host.labels for host in hosts)
     if is_chosen or (storage.has_used_hosts(models) and not exists):
         return hosts, put_on_disk(models, hosts)
@@ -70,7 +70,7 @@ def _refuse_uncopied(
     for service, volumes in failover.find_attachment(name).get("services", {}).items():
         has_run = cluster.update.record.list_working(service)
         is_declared = service in (*services, *cluster.service_names)
-        is_lost = is_declared and not present.list_specs(service)
+        is_lost = is_declared and not last_update.list_specs(service)
         left = sorted({*volumes} - mounted - {*cluster.allow_data_loss})
         if has_run and is_lost and left:
             raise inputs.ComponentError(
@@ -97,7 +97,7 @@ def _refuse_rename(name: str, args: "VolumeDiskArgs") -> None:
     declared.add(name)
 
     def find_refusal() -> str:
-        for old in filter(present.find_disk_gib, sorted(existing - declared)):
+        for old in filter(last_update.find_disk_gib, sorted(existing - declared)):
             volumes = _list_stored(old)
             if source := args.get("source"):
                 pulumi.warn(
@@ -119,7 +119,7 @@ def _refuse_rename(name: str, args: "VolumeDiskArgs") -> None:
 
 def _list_lost(name: str) -> list[str]:
     """List the volumes of a data disk that a refresh has removed from the previous state."""
-    return [] if present.find_disk_gib(name) else _list_stored(name)
+    return [] if last_update.find_disk_gib(name) else _list_stored(name)
 
 
 def _list_stored(name: str) -> list[str]:
@@ -185,7 +185,7 @@ class VolumeDisk(pulumi.ComponentResource):
         opts: pulumi.ResourceOptions | None = None,
     ) -> None:
         args = inputs.normalize(f"VolumeDisk '{name}'", VolumeDiskArgs, args)
-        present_gib = present.find_disk_gib(name)
+        present_gib = last_update.find_disk_gib(name)
         with inputs.Checks(f"VolumeDisk '{name}'") as checks:
             checks.check(VolumeDiskArgs, args)
             _check_cluster(checks, args)

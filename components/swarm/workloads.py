@@ -6,7 +6,8 @@ from typing import Any
 import pulumi
 
 from azure_swarm import compose, defaults
-from azure_swarm.components.host import plans, present
+from azure_swarm.components import last_update
+from azure_swarm.components.host import plans
 from azure_swarm.components.swarm.services import (
     addresses,
     placement,
@@ -81,7 +82,7 @@ def collect_mounts(models: Models, update: updates.Update) -> dict[str, Any]:
     for model in models.values():
         for key, spec in model.services.items():
             partial = database_images.extract(model, key, update)
-            if not present.list_specs(spec["Name"]):
+            if not last_update.list_specs(spec["Name"]):
                 # A new service may be a renamed service whose files are at these paths.
                 paths = model.image_volumes.by_service.get(key, ())
                 partial = mounts.add_image_volumes(partial, paths)

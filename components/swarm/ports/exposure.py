@@ -4,8 +4,7 @@ import json
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from azure_swarm import compose, sites, wording
-from azure_swarm.components import inputs, options
-from azure_swarm.components.host import present
+from azure_swarm.components import inputs, last_update, options
 from azure_swarm.components.swarm.ports import forwarding, port_lists
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import published_ports
@@ -22,7 +21,7 @@ def refuse_closed_site_ports(
     """
     closed = port_lists.read_list(port_lists.OF_SITES) - set(before)
     for name in sorted(set(services) - {routing.PROXY}):
-        for spec in present.list_specs(name):
+        for spec in last_update.list_specs(name):
             for _, number in sorted(closed.intersection(Service(spec).published)):
                 raise inputs.ComponentError(
                     f"Service '{name}' publishes port {number}, which is closed to the internet. "

@@ -9,8 +9,7 @@ import dataclasses
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from azure_swarm import compose, defaults, sites
-from azure_swarm.components import inputs, validators
-from azure_swarm.components.host import present
+from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.swarm.ports import forwarding
 from azure_swarm.engine_api import Service
 from azure_swarm.releases import versions
@@ -64,7 +63,7 @@ def make_plan(
     new = []
     required = ""
     for paths in _list_paths(models, tcp_ports):
-        if present.has_text(paths.name) or _is_in_probes(paths, balancer):
+        if last_update.has_text(paths.name) or _is_in_probes(paths, balancer):
             first[paths.name] = paths.text
         else:
             new.append(paths)
@@ -74,7 +73,7 @@ def make_plan(
             required += paths.make_lines("required")
 
     # A removed path must stop being required at once, so this fragment is never deleted.
-    if required or present.has_text(_REQUIRED):
+    if required or last_update.has_text(_REQUIRED):
         first[_REQUIRED] = required or "\n"
     return Plan(first, new)
 
@@ -98,10 +97,10 @@ def _list_paths(
 
 def _is_in_probes(paths: Paths, balancer: str) -> bool:
     """True if the deployed service has the path, and so do the probes, as up to version 0.4.0."""
-    specs = present.list_specs(f"{paths.application}_{paths.service}")
+    specs = last_update.list_specs(f"{paths.application}_{paths.service}")
     if not any(Service(spec).labels.get(LABEL) == paths.path for spec in specs):
         return False
-    probed = present.index_probe_paths(balancer).values()
+    probed = last_update.index_probe_paths(balancer).values()
     return all(f"/ready/{port}{paths.path}" in probed for port in paths.ports)
 
 
@@ -110,7 +109,7 @@ def postpone_udp_probes(
     balancer: str,
 ) -> forwarding.Forwarding:
     """Remove the probes of open UDP ports whose new TCP port is not deployed yet."""
-    probed = present.index_probe_paths(balancer)
+    probed = last_update.index_probe_paths(balancer)
     probes = dict(planned.udp_probes)
     warnings = list(planned.warnings)
     for service, ports in planned.udp_ports.items():
@@ -130,5 +129,5 @@ def postpone_udp_probes(
 
 def _has_tcp_port(service: str, port: int) -> bool:
     """True if a service publishes a TCP port in the previous state."""
-    specs = present.list_specs(service)
+    specs = last_update.list_specs(service)
     return any(("tcp", port) in Service(spec).published for spec in specs)

@@ -6,8 +6,7 @@ from typing import Any
 import pulumi
 
 from azure_swarm import defaults
-from azure_swarm.components import notes, options
-from azure_swarm.components.host import present
+from azure_swarm.components import last_update, notes, options
 from azure_swarm.components.swarm import applications, compose_stack, swarm_cluster
 from azure_swarm.components.swarm.ports import (
     exposure,
@@ -46,7 +45,7 @@ class FullUpdate:
         parsed.refuse_unknown_digests(self._args.get("image_digests", {}), self._prefix)
         balancer = f"{self._prefix}edge-lb"
         specs = schedules.list_specs(parsed.models)
-        before = present.list_forwarded_ports(balancer)
+        before = last_update.list_forwarded_ports(balancer)
         entries = list(self._public_ports)
         if self._sites.sites:
             entries += port_lists.OF_SITES
@@ -59,7 +58,7 @@ class FullUpdate:
             disk_volumes.label_host(parsed.plan),
             [number for protocol, number in before if protocol == "tcp"],
             entries,
-            present.list_held_udp_ports(f"{self._prefix}net", specs, before),
+            last_update.list_held_udp_ports(f"{self._prefix}net", specs, before),
             is_restricted=bool(self._network.client_networks),
         )
         planned = readiness.postpone_udp_probes(planned, balancer)

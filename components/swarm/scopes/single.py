@@ -6,8 +6,7 @@ from typing import Any, NoReturn
 import pulumi
 
 from azure_swarm import sites
-from azure_swarm.components import inputs, stack_hints
-from azure_swarm.components.host import present
+from azure_swarm.components import inputs, last_update, stack_hints
 from azure_swarm.components.swarm import applications, compose_stack, swarm_cluster
 from azure_swarm.components.swarm.ports import (
     exposure,
@@ -65,7 +64,7 @@ class ApplicationUpdate(full.FullUpdate):
             notes=(),
             warnings=(),
             held_udp_ports=sorted(
-                present.list_held_udp_ports(f"{self._prefix}net", (), ())
+                last_update.list_held_udp_ports(f"{self._prefix}net", (), ())
             ),
             is_restricted=bool(self._network.client_networks),
         )
@@ -81,7 +80,7 @@ class ApplicationUpdate(full.FullUpdate):
 
     def check_hosts(self, names: Sequence[str]) -> None:
         """Refuse a new host. Pulumi updates providers despite `--target`, so they would use it."""
-        if missing := [name for name in names if not present.has_machine(name)]:
+        if missing := [name for name in names if not last_update.has_machine(name)]:
             self._refuse(
                 f"only a full update can create the hosts {', '.join(missing)}"
             )

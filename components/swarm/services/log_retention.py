@@ -9,7 +9,7 @@ import pulumi
 
 from azure_swarm import compose, defaults, wording
 from azure_swarm.boot import container_logs, host_config
-from azure_swarm.components.host import present
+from azure_swarm.components import last_update
 from azure_swarm.engine_api import ApiObject
 
 OPTIONS = {"syslog-address": f"unixgram://{container_logs.SOCKET}", "tag": "{{.Name}}"}
@@ -33,7 +33,7 @@ def keep_logs(
         advice = "To exempt a service, give it 'logging: {}'."
     else:
         names = [spec["Name"] for spec in _list_without_driver(models)]
-        restarting = [name for name in names if is_in_use(present.list_specs(name))]
+        restarting = [name for name in names if is_in_use(last_update.list_specs(name))]
         cause = (
             f"{wording.spell('hostConfig')} now configures Docker's logs, "
             "so hosts no longer keep them for a week."
@@ -72,7 +72,7 @@ def _list_without_driver(models: Mapping[str, compose.StackSpec]) -> list[ApiObj
 
 
 def _runs_without_driver(name: str) -> bool:
-    return any(not _get_driver(spec) for spec in present.list_specs(name))
+    return any(not _get_driver(spec) for spec in last_update.list_specs(name))
 
 
 def _get_driver(spec: ApiObject) -> ApiObject:

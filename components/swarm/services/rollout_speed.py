@@ -11,7 +11,8 @@ from typing import Any
 import pulumi
 
 from azure_swarm import compose, defaults, wording
-from azure_swarm.components.host import plans, present
+from azure_swarm.components import last_update
+from azure_swarm.components.host import plans
 from azure_swarm.components.swarm.services import placement, update_order
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service
@@ -36,7 +37,7 @@ def probe_starting_tasks(
     A service keeps a deployed start interval when its order changes, which would otherwise
     restart it with downtime.
     """
-    if not has_start_interval(engine or present.find_oldest_engine()):
+    if not has_start_interval(engine or last_update.find_oldest_engine()):
         return []
     names = []
     for model in models.values():
@@ -159,7 +160,7 @@ def _sets_pace(policy: Mapping[str, Any] | None) -> bool:
 
 def _find_deployed_period(name: str) -> int:
     """Return a service's start period if the previous state probes it every second, or else 0."""
-    for spec in present.list_specs(name):
+    for spec in last_update.list_specs(name):
         check = Service(spec).health_check
         if check.get("StartInterval") == _SECOND:
             return int(check.get("StartPeriod", 0))
@@ -167,5 +168,5 @@ def _find_deployed_period(name: str) -> int:
 
 
 def _runs_without_start_interval(name: str) -> bool:
-    checks = [Service(spec).health_check for spec in present.list_specs(name)]
+    checks = [Service(spec).health_check for spec in last_update.list_specs(name)]
     return any("StartInterval" not in check for check in checks)

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 import pulumi
 
 from azure_swarm import compose, defaults, wording
-from azure_swarm.components.host import present
+from azure_swarm.components import last_update
 from azure_swarm.components.swarm.services import rollout_speed
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service, databases, one_off_jobs
@@ -80,5 +80,5 @@ def _find_start_interval(timings: Mapping[str, int]) -> int:
 
 
 def _runs_with_short_period(name: str) -> bool:
-    specs = present.list_specs(name)
+    specs = last_update.list_specs(name)
     return any(not databases.has_long_start_period(spec) for spec in specs)

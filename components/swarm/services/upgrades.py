@@ -4,7 +4,6 @@ from collections.abc import Iterator, Mapping
 
 from azure_swarm import compose, failures
 from azure_swarm.components import last_update
-from azure_swarm.components.host import present
 from azure_swarm.compose import behavior_changes
 from azure_swarm.engine_api import ApiObject, comparison, names
 from azure_swarm.providers.swarm import sdk
@@ -35,7 +34,9 @@ def explain(
     for name, spec in model.services.items():
         count = int(counts.get(spec["Name"], 0))
         if new := behavior_changes.READINGS[count:]:
-            behind += [(name, last, new) for last in present.list_specs(spec["Name"])]
+            behind += [
+                (name, last, new) for last in last_update.list_specs(spec["Name"])
+            ]
     if not behind:
         return
 

@@ -10,7 +10,6 @@ import pulumi
 
 from azure_swarm import compose, failures, sites
 from azure_swarm.components import last_update, stack_hints
-from azure_swarm.components.host import present
 from azure_swarm.components.swarm import swarm_cluster
 from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import secret_texts
@@ -28,7 +27,7 @@ class RouteChange:
     ) -> None:
         self._cluster = cluster
         self._model = model
-        self._is_deployed = bool(present.list_specs(routing.SERVICE))
+        self._is_deployed = bool(last_update.list_specs(routing.SERVICE))
         self._recorded = _read_recorded(name)
         data = secret_values.fill_data(model.configs["sites"]["Data"], model.outputs)
         encoded: pulumi.Output[str] = pulumi.Output.from_input(data)
@@ -116,7 +115,8 @@ class RouteChange:
         stored = self._cluster.update.record
         needed = stored.list_known() & routing.list_services(routes)
         for name in filter(
-            present.list_specs, sorted(needed - self._cluster.declared.services.keys())
+            last_update.list_specs,
+            sorted(needed - self._cluster.declared.services.keys()),
         ):
             commands = stack_hints.make()
             advice = f"deploy the code of this checkout with '{commands.make('up')}'"

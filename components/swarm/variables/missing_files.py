@@ -14,7 +14,6 @@ from typing import Any
 
 from azure_swarm import compose, failures
 from azure_swarm.components import inputs, last_update
-from azure_swarm.components.host import present
 from azure_swarm.components.swarm.services import upgrades
 from azure_swarm.components.swarm.variables import env_values
 from azure_swarm.compose import (
@@ -210,7 +209,7 @@ def _compare(model: compose.StackSpec, service: str) -> set[str]:
     """List the paths of the fields in which the update would replace a running value."""
     wanted = _flatten_with_secrets(model, service)
     changes = set()
-    for spec in present.list_specs(model.services[service]["Name"]):
+    for spec in last_update.list_specs(model.services[service]["Name"]):
         running = upgrades.flatten_running(spec)
         changes |= {path for path in running if running[path] != wanted.get(path)}
         # The path of a port has its number, so a changed port is a removal and an addition.

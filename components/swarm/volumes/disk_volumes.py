@@ -5,8 +5,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from azure_swarm import compose, wording
-from azure_swarm.components import inputs
-from azure_swarm.components.host import plans, present
+from azure_swarm.components import inputs, last_update
+from azure_swarm.components.host import plans
 from azure_swarm.components.swarm.services import placement
 from azure_swarm.components.swarm.volumes import storage
 from azure_swarm.engine_api import Service, disk, homes
@@ -101,7 +101,7 @@ def index_volumes(models: Mapping[str, compose.StackSpec]) -> dict[str, list[str
 
 
 def _is_new_to_disk(service: str) -> bool:
-    return not any(map(disk.follows, present.list_specs(service)))
+    return not any(map(disk.follows, last_update.list_specs(service)))
 
 
 def _reserve(

@@ -7,7 +7,7 @@ last update put them.
 from collections.abc import Iterator, Mapping
 
 from azure_swarm import compose
-from azure_swarm.components.host import present
+from azure_swarm.components import last_update
 from azure_swarm.components.swarm.services import update_order
 from azure_swarm.engine_api import (
     ApiObject,
@@ -27,7 +27,7 @@ def stays_on_hosts(spec: ApiObject) -> bool:
     """
     if not update_order.doubles_task(spec) or homes.is_tied_to_storage(spec):
         return False
-    return any(map(_has_volume_on_hosts, present.list_specs(spec["Name"])))
+    return any(map(_has_volume_on_hosts, last_update.list_specs(spec["Name"])))
 
 
 def _has_volume_on_hosts(spec: ApiObject) -> bool:
@@ -38,7 +38,7 @@ def has_used_hosts(models: Mapping[str, compose.StackSpec]) -> bool:
     """True if a deployed service has a host-local volume that could move to the data disk."""
     for model in models.values():
         for spec in model.services.values():
-            for last in present.list_specs(spec["Name"]):
+            for last in last_update.list_specs(spec["Name"]):
                 if _has_volume_on_hosts(last) and homes.can_follow_disk(last):
                     return True
     return False
@@ -50,7 +50,7 @@ def changes_volumes(spec: ApiObject) -> bool:
     def read(spec: ApiObject) -> set[tuple[str, homes.Kind]]:
         return {(home.data, home.kind) for home in homes.list_homes(spec) if home.data}
 
-    before = [read(last) for last in present.list_specs(spec["Name"])] or [set()]
+    before = [read(last) for last in last_update.list_specs(spec["Name"])] or [set()]
     return any(volumes != read(spec) for volumes in before)
 
 

@@ -5,7 +5,7 @@ result depends on the previous state: a deployed volume keeps its name, or stays
 """
 
 from azure_swarm import compose
-from azure_swarm.components.host import present
+from azure_swarm.components import last_update
 from azure_swarm.components.swarm.volumes import image_volumes
 from azure_swarm.engine_api import ApiObject, Service, homes, mounts, names
 
@@ -20,7 +20,7 @@ def assign(model: compose.StackSpec) -> list[tuple[str, str]]:
     """
     notices = []
     for key, spec in model.services.items():
-        deployed = present.index_mounts(spec["Name"])
+        deployed = last_update.index_mounts(spec["Name"])
         declared = set(model.image_volumes.by_service.get(key, ()))
         if key in model.image_volumes.unchecked:
             declared.update(path for path in deployed if _is_from_image(deployed[path]))
@@ -54,12 +54,12 @@ def assign(model: compose.StackSpec) -> list[tuple[str, str]]:
 
 def _find_deployed_source(service: str, path: str) -> str | None:
     """Return the source of a deployed mount: empty if it is anonymous, None if there is none."""
-    if mount := present.index_mounts(service).get(path):
+    if mount := last_update.index_mounts(service).get(path):
         return mount.get("Source") or ("" if mount.get("Type") == "volume" else None)
-    if present.list_specs(service):
+    if last_update.list_specs(service):
         return "" if image_volumes.may_be_anonymous(service, path) else None
     name = mounts.make_volume_name(service, path)
-    return name if name in present.list_disk_volumes(service) else None
+    return name if name in last_update.list_disk_volumes(service) else None
 
 
 def _is_from_image(mount: ApiObject) -> bool:

@@ -6,8 +6,8 @@ import pytest
 import yaml
 
 from azure_swarm import testing
-from azure_swarm.components import cluster, options
-from azure_swarm.components.host import plans, present
+from azure_swarm.components import cluster, last_update, options
+from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.components.swarm.ports import forwarding
 
@@ -292,7 +292,7 @@ def test_closed_ports_alone_need_no_load_balancer(deploy):
 def test_a_loopback_port_is_open_only_if_it_has_a_rule_already(
     write, monkeypatch, rules, ports
 ):
-    monkeypatch.setattr(present, "list_balancing_rules", {"edge-lb": rules}.get)
+    monkeypatch.setattr(last_update, "list_balancing_rules", {"edge-lb": rules}.get)
     args: cluster.ClusterArgs = {
         "access_options": options.AccessOptions(operator_networks=("10.0.0.0/8",)),
         "applications": {

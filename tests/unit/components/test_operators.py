@@ -4,8 +4,8 @@ import asyncssh
 import pytest
 
 from azure_swarm import testing
-from azure_swarm.components import cluster, inputs, options
-from azure_swarm.components.host import plans, present
+from azure_swarm.components import cluster, inputs, last_update, options
+from azure_swarm.components.host import plans
 from azure_swarm.components.registry import private_registry
 
 _OPERATORS = "swarm:index:HostOperators"
@@ -105,6 +105,6 @@ def test_every_machine_gets_the_operators():
 def test_hosts_are_asked_only_once_there_have_been_operators(monkeypatch):
     assert deploy({}) == {}
 
-    monkeypatch.setattr(present, "had_operators", lambda _network: True)
+    monkeypatch.setattr(last_update, "had_operators", lambda _network: True)
 
     assert list(deploy({}).values()) == [{}] * 4

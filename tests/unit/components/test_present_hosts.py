@@ -6,8 +6,8 @@ from typing import Any
 
 from azure_swarm import boot
 from azure_swarm.arm import images
-from azure_swarm.components import options
-from azure_swarm.components.host import machine, present
+from azure_swarm.components import last_update, options
+from azure_swarm.components.host import machine
 
 _PLANNED = machine.Machine(
     name="web-0",
@@ -35,7 +35,7 @@ _MACHINE: dict[str, Any] = {
 
 
 def make_host(found=_MACHINE, boot_version=0):
-    return present.Host("web-0-abcdef", found, "", boot_version)
+    return last_update.Host("web-0-abcdef", found, "", boot_version)
 
 
 def test_a_stopped_machine_is_as_planned_though_azure_does_not_describe_its_disk():

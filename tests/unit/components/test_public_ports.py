@@ -8,8 +8,7 @@ import pytest
 import yaml
 
 from azure_swarm import testing
-from azure_swarm.components import cluster, options
-from azure_swarm.components.host import present
+from azure_swarm.components import cluster, last_update, options
 from azure_swarm.components.swarm.ports import port_lists
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.policy import network
@@ -97,7 +96,7 @@ def test_exactly_the_named_ports_face_the_internet(make_program, entries, opened
 def test_a_list_that_closes_the_last_port_keeps_the_load_balancer(
     make_program, monkeypatch, entries, count
 ):
-    monkeypatch.setattr(present, "has_balancer", lambda name: name == "edge-lb")
+    monkeypatch.setattr(last_update, "has_balancer", lambda name: name == "edge-lb")
 
     deployed = testing.deploy(make_program({}, public_ports=entries))
 
@@ -155,7 +154,7 @@ def test_only_a_database_has_a_warning_once_its_port_is_open(
     make_program, said, monkeypatch
 ):
     rules = ["tcp-80", "tcp-15432"]
-    monkeypatch.setattr(present, "list_balancing_rules", lambda _: rules)
+    monkeypatch.setattr(last_update, "list_balancing_rules", lambda _: rules)
     web = {"image": "nginx", "ports": ["80:80"]}
 
     deployed = testing.deploy(make_program({"db": _SERVICES["db"], "web": web}))
@@ -171,7 +170,7 @@ def test_only_a_database_has_a_warning_once_its_port_is_open(
 def test_a_preview_names_what_closes_and_what_has_no_effect(
     make_program, said, monkeypatch
 ):
-    monkeypatch.setattr(present, "list_balancing_rules", lambda _: ["tcp-15432"])
+    monkeypatch.setattr(last_update, "list_balancing_rules", lambda _: ["tcp-15432"])
 
     testing.deploy(make_program({"db": _SERVICES["db"]}, public_ports=[5432]))
 
@@ -224,7 +223,7 @@ def test_a_setting_that_closes_a_port_of_sites_is_refused_with_its_file():
 def test_the_advice_for_a_held_port_names_no_new_database(
     make_program, said, monkeypatch
 ):
-    monkeypatch.setattr(present, "list_held_udp_ports", lambda *_: {53})
+    monkeypatch.setattr(last_update, "list_held_udp_ports", lambda *_: {53})
 
     testing.deploy(make_program())
 
@@ -261,7 +260,7 @@ def test_more_tcp_ports_than_azure_forwards_are_refused(make_program):
 
 def test_too_many_ports_are_not_refused_if_they_are_open(make_program, monkeypatch):
     rules = [f"tcp-{port}" for port in range(40000, 40301)]
-    monkeypatch.setattr(present, "list_balancing_rules", lambda _: rules)
+    monkeypatch.setattr(last_update, "list_balancing_rules", lambda _: rules)
     services = {"ftp": {"image": "a", "ports": ["40000-40300:40000-40300"]}}
 
     assert list_rules(testing.deploy(make_program(services))) == rules

@@ -136,7 +136,7 @@ def test_an_upgrade_says_once_why_the_monitoring_restarts(
 ):
     deployed = {"monitoring_prometheus": [{"Labels": labels}]}
     previous = mock.Mock(list_specs=deployed.get)
-    monkeypatch.setattr(monitoring_stack, "present", previous)
+    monkeypatch.setattr(monitoring_stack, "last_update", previous)
 
     with mock.patch("pulumi.warn") as warn:
         _deploy(monitoring=True)
