@@ -90,7 +90,8 @@ def test_the_drawing_shows_the_folders_of_the_repository():
 
 
 def test_the_page_names_files_that_exist():
-    page = (ROOT / "ARCHITECTURE.md").read_text()
+    pages = ("ARCHITECTURE.md", "docs/adr/pulumi-patches.md")
+    page = "".join((ROOT / name).read_text() for name in pages)
     named = re.findall(rf"`((?:{'|'.join(FOLDERS)})/[\w/]+\.py)`", page)
 
     assert named
