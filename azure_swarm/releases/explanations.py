@@ -81,15 +81,15 @@ class Explainer:
 
         promotion = self._stored.promotion
         deploy = self._stored.suggest_deployment(self._commands)
-        is_promoted = promotion and promotion.is_complete
+        release = deploy
+        if promotion and promotion.is_complete:
+            release = self._commands.promote(promotion.stack)
         return _TEXTS[reason].format(
             name=name,
             subject=subject,
             promotion=promotion,
             deploy=deploy,
-            release=self._commands.promote(promotion.stack)
-            if promotion and is_promoted
-            else deploy,
+            release=release,
             refresh=self._commands.make("refresh"),
             keep_images=self._commands.option("KEEP_IMAGES", True),
         )

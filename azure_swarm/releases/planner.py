@@ -81,7 +81,7 @@ def _plan_service(
 
     # A job's rollback may have been lifted, but the job still has the older image.
     stays_suspended = update.keeps_images and _is_suspended_now(update.record, service)
-    waiting = _find_waiting(situation, service, held) if update.keeps_images else ""
+    waiting = _find_waiting(situation, service, held)
     if stays_suspended and not hold:
         reasons |= _explain_suspension(Reason.STILL_SUSPENDED, waiting)
     is_kept_job = running == service.name and _runs_in_update(service)

@@ -73,7 +73,7 @@ class Hold:
     rejected: Sequence[versions.Version]
     """The versions that were rolled back."""
     is_suspended: bool = False
-    """Whether the service is a one-off job, which does not run while it is held."""
+    """Whether the service is a one-off job, which is suspended while it is rolled back."""
 
     @property
     def replaces_image(self) -> bool:
@@ -301,7 +301,7 @@ class Record:
         return {*self.services, *self.unreleased, *self.failed}
 
     def list_suspended(self) -> list[str]:
-        """List the one-off jobs that are held, and so may have zero replicas."""
+        """List the one-off jobs that are rolled back, and so may have zero replicas."""
         return [name for name, hold in self.holds.items() if hold.is_suspended]
 
     def restores_health_check(self, name: str) -> bool:

@@ -101,11 +101,11 @@ def save_unrecorded(stack: Stack) -> None:
                 continue
             has_failed = bool(entries[name].get("initErrors"))
             is_new = not working.is_same(version)
-            # A tag without a digest may have moved.
-            if has_lost_evidence or (has_failed and (is_new or not version.digest)):
-                tried_newer.add(name)
             has_same_image = versions.is_same_image(working.image, version.image)
-            if is_new and (has_same_image or name in stored.failed):
+            # A tag without a digest may have moved.
+            has_failed_newer = has_failed and (is_new or not version.digest)
+            is_unrecorded = is_new and (has_same_image or name in stored.failed)
+            if has_lost_evidence or has_failed_newer or is_unrecorded:
                 tried_newer.add(name)
             if has_same_image or name in (*stored.holds, *stored.failed):
                 continue

@@ -25,7 +25,7 @@ class Step:
     image: str
     parts: versions.Parts
     resumes: bool
-    """Whether the user has named a held job, which may have zero replicas by now."""
+    """Whether the user has named a suspended job, which may have zero replicas by now."""
 
 
 @dataclasses.dataclass
@@ -37,7 +37,7 @@ class Plan:
     steps: dict[str, Step] = dataclasses.field(default_factory=dict)
     """The services to update."""
     jobs: dict[str, record.Release] = dataclasses.field(default_factory=dict)
-    """The one-off jobs that are held at a release, but not updated or run."""
+    """The one-off jobs that are suspended instead of updated."""
     left: dict[str, str] = dataclasses.field(default_factory=dict)
     """By service, a sentence about the differences that remain."""
     blocked: list[str] = dataclasses.field(default_factory=list)

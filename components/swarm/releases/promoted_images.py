@@ -2,13 +2,14 @@
 
 import dataclasses
 from collections.abc import Mapping
+from typing import Any
 
 import pulumi
 
 from azure_swarm import wording
 from azure_swarm.components import stack_hints
 from azure_swarm.components.registry import copied_image, stack_images
-from azure_swarm.releases import record, requests, updates
+from azure_swarm.releases import record, updates
 
 
 def apply_settings(
@@ -70,16 +71,15 @@ def choose(
     if chosen != promotion.digests and not promotion.is_detached:
         # A pinned image may be only in the other stack's registry.
         source = source or stack_images.read_images(promotion.stack)
-    return _open_source(promotion, update.request, source), chosen
+    return _open_source(promotion, update.request.source_outputs, source), chosen
 
 
 def _open_source(
     promotion: record.Promotion,
-    request: requests.Request,
+    outputs: Mapping[str, Any],
     configured: copied_image.ImageSource | None,
 ) -> copied_image.ImageSource:
     """Return where to copy images from. After `promote`, this stack has its own copies."""
-    outputs = request.source_outputs if request.promotion else {}
     if configured:
         both = pulumi.Output.all(configured.images, outputs.get("images", {}))
         images = both.apply(lambda known: known[0] | known[1])

@@ -56,7 +56,7 @@ class ReleaseRecord(pulumi.ComponentResource):
     def expect(
         self, baseline: baselines.Baseline, shared: Sequence[pulumi.Resource]
     ) -> None:
-        """Record the baseline of a full update, provided that the `shared` resources succeed."""
+        """Record a baseline, provided that the `shared` resources succeed."""
         self._baseline = baseline
         self._shared = list(shared)
 
@@ -86,8 +86,8 @@ class ReleaseRecord(pulumi.ComponentResource):
             if application.sources
         }
         await joined.is_known()
-        is_partial = bool(self._update.request.application)
-        if is_partial and not self._declared.services:
+        if self._update.request.application and not self._declared.services:
+            # The application belongs to another cluster.
             return
 
         configs = await self._read_configs()
@@ -106,16 +106,12 @@ class ReleaseRecord(pulumi.ComponentResource):
                 f"one complete release, run '{command}'."
             )
         stored = outcomes.make_record(outcome)
-        if not is_partial:
-            stored.baseline = await self._choose_baseline(
-                has_failed=bool(stored.failed)
-            )
+        stored.baseline = await self._choose_baseline(has_failed=bool(stored.failed))
         stored.deployed_with = azure_swarm.__version__
         earlier_tasks = asyncio.all_tasks()
         self.register_outputs(storage.encode(stored, pulumi.Output.secret))
-        if is_partial:
-            # `stop_after_failure` must not end the program before the outputs are sent.
-            await asyncio.wait(asyncio.all_tasks() - earlier_tasks)
+        # `stop_after_failure` must not end the program before the outputs are sent.
+        await asyncio.wait(asyncio.all_tasks() - earlier_tasks)
 
     async def _choose_baseline(self, *, has_failed: bool) -> baselines.Baseline | None:
         """Return the inputs of shared resources that a later `up APPLICATION` is checked against.
@@ -183,7 +179,7 @@ class ReleaseRecord(pulumi.ComponentResource):
             and name in stored.services
             and known == image
         ):
-            # Removing the replicas of a held job is not a new release.
+            # Removing the replicas of a suspended job is not a new release.
             return stored.services[name]
 
         source = stored.find_source(name, image)

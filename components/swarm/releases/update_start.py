@@ -35,12 +35,10 @@ def begin(swarm: str, request: requests.Request) -> updates.Update:
     if not request.application:
         release = stored.find(max(map(stored.get_current, deployed), default=0))
         commits = [release.origin.commit if release else "", stored.checkout, *commits]
-    for commit in dict.fromkeys(commits):
-        if _warn_if_missing("This checkout", pathlib.Path.cwd(), commit):
-            break
+    _warn_if_missing("This checkout", pathlib.Path.cwd(), *commits)
 
     if not request.covers(swarm):
-        request = dataclasses.replace(request, promotion=None)
+        request = dataclasses.replace(request, promotion=None, source_outputs={})
     return updates.begin(stored, request)
 
 
@@ -61,16 +59,16 @@ def list_sources(model: compose.StackSpec, stored: record.Record) -> list[pathli
     return [path.resolve() for path in (folder, *model.files, *contexts)]
 
 
-def _warn_if_missing(checkout: str, folder: pathlib.Path, commit: str) -> bool:
-    """Warn and return True if a checkout does not contain a deployed commit."""
-    is_missing = origins.is_commit_missing(folder, commit)
-    if is_missing:
-        pulumi.warn(
-            f"{checkout} does not contain commit {commit[:10]}, which was deployed "
-            "to this stack. This update may undo newer changes. To keep them, pull or "
-            "merge that commit first."
-        )
-    return is_missing
+def _warn_if_missing(checkout: str, folder: pathlib.Path, *commits: str) -> None:
+    """Warn of the first deployed commit that a checkout does not contain."""
+    for commit in dict.fromkeys(commits):
+        if origins.is_commit_missing(folder, commit):
+            pulumi.warn(
+                f"{checkout} does not contain commit {commit[:10]}, which was deployed "
+                "to this stack. This update may undo newer changes. To keep them, pull or "
+                "merge that commit first."
+            )
+            return
 
 
 def _warn_of_downgrade(deployed: str) -> None:

@@ -107,8 +107,9 @@ class ApplicationUpdate(full.FullUpdate):
             )
         return stacks
 
-    def note_baseline(self, *_: object) -> None:
-        """Leave the baseline of the last full update."""
+    def note_baseline(self, swarm: swarm_cluster.SwarmCluster, *_: object) -> None:
+        """Keep the baseline of the last full update."""
+        swarm.record.expect(self._baseline, ())
 
     def list_before_lock(
         self,
