@@ -44,6 +44,7 @@ _TEXTS = {
         "'{refresh}', and repeat this update."
     ),
 }
+_FIX = "this update has a fix for its source: new code, or an edit of a restored value"
 _ANY_FIX = "its application has changed, or has no other service that is rolled back"
 _SUSPENSIONS = {
     Reason.STILL_SUSPENDED: "it has no replicas now, and this update keeps the images",
@@ -71,7 +72,7 @@ class Explainer:
             return self._explain_rollback(service)
         if reason is Reason.ROLLBACK_ENDS:
             is_any = holds.ends_with_any_fix({name: self._stored.holds[name]})
-            cause = _ANY_FIX if is_any else "its source has changed"
+            cause = _ANY_FIX if is_any else _FIX
             return f"The rollback of service '{name}' ends, because {cause}."
         if reason is Reason.NEEDS_ROLLED_BACK_JOB:
             return (

@@ -189,7 +189,7 @@ def _is_untested(outcome: Outcome, name: str) -> bool:
     if not promotion or not (origin := promotion.applications.get(application)):
         return False
     is_edited = origin.files != outcome.checkouts.get(application, origin).files
-    return is_edited or name in promotion.tested_ports
+    return is_edited or promotion.has_newer_files(name)
 
 
 def _make_origin(

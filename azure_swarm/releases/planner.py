@@ -2,6 +2,12 @@
 
 `plan` is the first step, and decides before any resource is declared. `settle` and `choose_build`
 are the second step, for the answers that exist only after a repair of the swarm or a build.
+
+A service restarts, and a one-off job runs, only if its planned spec differs from its deployed
+spec. A job whose last run has failed runs again too, and a suspended job does not run. `rollback`
+leaves a job's spec alone, and only a later update suspends it. So if a fix directly follows the
+rollback, a job that has completed with the same spec does not run again.
+
 docs/adr/releases.md defines the terms, and tests/unit/releases/planner has a file for each case.
 """
 
@@ -65,10 +71,10 @@ def _plan_service(
     is_older = _has_older_code(update, service)
 
     values, reasons = _choose_values(update, service, restored, is_older=is_older)
-    is_older_image = is_older or (restored and restored.replaces_image)
+    has_other_code = is_older or (restored and restored.replaces_image)
     # A moved tag would bring the requested code, which needs the requested port.
-    is_port_open = is_older_image and not tags and versions.BACKEND_PORT not in values
-    if is_port_open and (port := _find_older_port(situation, service, restored)):
+    may_keep_port = has_other_code and not tags and versions.BACKEND_PORT not in values
+    if may_keep_port and (port := _find_older_port(situation, service, restored)):
         values = {**values, versions.BACKEND_PORT: port}
         reasons[Reason.PORT_KEPT] = ""
 
@@ -84,7 +90,7 @@ def _plan_service(
     waiting = _find_waiting(situation, service, held)
     if stays_suspended and not hold:
         reasons |= _explain_suspension(Reason.STILL_SUSPENDED, waiting)
-    is_kept_job = running == service.name and _runs_in_update(service)
+    is_kept_job = running == service.name and _is_unscheduled_job(service)
     return Plan(
         state=state,
         image=image,
@@ -116,8 +122,8 @@ def _choose_image(
         return State.ROLLED_BACK, hold.target.image, ""
     if hold and versions.is_same_image(kept, hold.target.image):
         return State.ROLLED_BACK, kept, service.name
-    # A new service keeps the image of the service whose build it shares.
-    for name in (service.name, service.builder):
+    # A new service without a `build` may name the `image` that another service builds.
+    for name in (service.name, service.image_owner):
         if kept := situation.find_kept(name):
             return State.KEPT, kept, name
     is_older = _has_older_code(situation.update, service)
@@ -130,7 +136,7 @@ def _has_older_code(update: updates.Update, service: Candidate) -> bool:
     if not working:
         return False
     if promotion := update.request.promotion:
-        return service.is_built and service.name in promotion.tested_ports
+        return service.is_built and promotion.has_newer_files(service.name)
     is_unchanged = working.has_source(service.version.source)
     return update.keeps_images or (
         service.is_built and update.was_promoted and is_unchanged
@@ -195,7 +201,7 @@ def _find_reusable(situation: Situation, service: Candidate) -> str:
     return ""
 
 
-def _runs_in_update(service: Candidate) -> bool:
+def _is_unscheduled_job(service: Candidate) -> bool:
     """True for a one-off job that an update starts, unless it is suspended."""
     is_job = one_off_jobs.is_declared(service.spec) and not service.spec.backend_ports
     return is_job and not automation.find_schedule(service.spec.source)
@@ -231,10 +237,13 @@ def _list_refusals(
     update = situation.update
     stored = update.record
     source = service.version.source
-    has_image = service.builder != service.name or situation.find_kept(service.name)
+    # The owner of a borrowed image is refused instead. A new service with its own `build` has no
+    # image to keep, even if another service has the same build inputs.
+    borrows_image = service.image_owner != service.name
+    has_image = borrows_image or situation.find_kept(service.name)
     if service.supply is Supply.COPY and stored.promotion:
         if not source:
-            return {Reason.NOT_IN_PROMOTION: service.builder}
+            return {Reason.NOT_IN_PROMOTION: service.image_owner}
         is_new = stored.services and service.name not in stored.services
         if (
             is_new
@@ -263,25 +272,32 @@ def _list_refusals(
 
 
 def _index_ending_tags(situation: Situation, held: holds.Holds) -> dict[str, Tags]:
-    """Return the `Questions.tags` of each service whose rollback a moved tag may end."""
-    groups: dict[str, holds.Holds] = collections.defaultdict(dict)
+    """Return, for each rolled-back service, the tags that would end its rollback if they moved.
+
+    A pulled service watches its own tag. A job that ends with any fix watches all of them.
+    """
+    by_source: dict[str, holds.Holds] = collections.defaultdict(dict)
     for name, hold in held.items():
-        groups[situation.services[name].group][name] = hold
+        by_source[situation.services[name].group][name] = hold
 
-    tags = {}
-    for group in groups.values():
+    rejected_digests: dict[str, set[str]] = {}
+    watch_all: list[str] = []
+    for group in by_source.values():
         # Restored values are declared before any tag is resolved, so a moved tag cannot end them.
-        if not any(hold.restores_values for hold in group.values()):
-            for name, hold in group.items():
-                if situation.services[name].follows_tag:
-                    tags[name] = {version.digest for version in hold.rejected}
-        elif holds.ends_with_any_fix(group):
-            return {}
+        has_values = any(hold.restores_values for hold in group.values())
+        if holds.ends_with_any_fix(group):
+            if has_values:
+                # This job would stay suspended, and no new code may start without its job.
+                return {}
+            watch_all += group
+        for name, hold in group.items():
+            if situation.services[name].follows_tag and not has_values:
+                rejected_digests[name] = {one.digest for one in hold.rejected}
 
-    ending: dict[str, Tags] = {name: {name: tags[name]} for name in tags}
-    for group in filter(holds.ends_with_any_fix, groups.values()):
-        ending |= dict.fromkeys(group, tags)
-    return ending
+    own: dict[str, Tags] = {
+        name: {name: digests} for name, digests in rejected_digests.items()
+    }
+    return own | dict.fromkeys(watch_all, rejected_digests)
 
 
 def settle(situation: Situation, name: str, first: Plan, answers: Answers) -> Plan:
@@ -314,8 +330,9 @@ def settle(situation: Situation, name: str, first: Plan, answers: Answers) -> Pl
         )
 
     # An older migration may fail on the schema that a newer one has left.
-    if questions.job_versions and _may_have_run_newer(
-        stored, service, final.image, answers
+    if questions.job_versions and (
+        _may_have_run_newer_image(stored, service, final.image, answers)
+        or _may_have_run_newer_values(stored, service, answers)
     ):
         reasons = _explain_suspension(Reason.MAY_HAVE_RUN_NEWER, questions.waiting)
         return dataclasses.replace(
@@ -329,31 +346,43 @@ def _has_moved(digest: str, rejected: Collection[str]) -> bool:
     return bool(digest) and digest not in rejected and "" not in rejected
 
 
-def _may_have_run_newer(
-    stored: record.Record, job: Candidate, image: str, answers: Answers
-) -> bool:
-    """True if an unfinished update may have run a job with a newer image or newer values."""
-    working = stored.list_working(job.name)
-    failed = answers.failed_image
-    if failed is None and job.name in stored.failed:
-        failed = job.deployed.image
+def _find_failed_image(stored: record.Record, job: Candidate, answers: Answers) -> str:
+    """Return the image of a job's last run if it has failed. The swarm overrules the record."""
+    if answers.failed_image is None and job.name in stored.failed:
+        return job.deployed.image
+    return answers.failed_image or ""
 
+
+def _may_have_run_newer_image(
+    stored: record.Record, job: Candidate, kept: str, answers: Answers
+) -> bool:
+    """True if, for example, a migration has failed halfway with v2, and the kept image is v1."""
     if not job.deployed.image:
         # A lost swarm has no tasks to ask.
-        if job.name in stored.tried_newer:
-            return True
-    elif failed:
-        has_never_worked = stored.releases and not working
-        if has_never_worked or not versions.is_same_image(image, failed):
-            return True
+        return job.name in stored.tried_newer
+    failed = _find_failed_image(stored, job, answers)
+    has_never_worked = bool(stored.releases) and not stored.find_working(job.name)
+    return bool(failed) and (
+        has_never_worked or not versions.is_same_image(kept, failed)
+    )
+
+
+def _may_have_run_newer_values(
+    stored: record.Record, job: Candidate, answers: Answers
+) -> bool:
+    """True if the checkout changes a job's value that an unfinished update has changed too.
+
+    Nothing shows whether the unreleased or the requested value is newer.
+    """
+    working = stored.find_working(job.name)
     if not working:
         return False
-
+    released = stored.services.get(job.name, working)
     # Only the state has the values of a killed update. The values of a failed run may be corrected.
-    last = working[0] if failed else answers.deployed or working[0]
-    unreleased = last.list_changed_values(working[-1])
-    # Nothing shows whether the unreleased or the requested value is newer.
-    return bool(unreleased & last.list_changed_values(answers.requested or job.version))
+    has_failed = _find_failed_image(stored, job, answers)
+    last_run = working if has_failed else answers.deployed or working
+    edited = last_run.list_changed_values(answers.requested or job.version)
+    return bool(edited & last_run.list_changed_values(released))
 
 
 def choose_build(final: Plan, built: str, *, is_forced: bool, is_missing: bool) -> str:

@@ -28,8 +28,8 @@ class Candidate:
     supply: Supply
     group: str
     """Equal for services with the same build inputs or image tag."""
-    builder: str
-    """The service whose build it uses, which is usually the service itself."""
+    image_owner: str
+    """The service itself, unless it has no `build` and names the `image` that another builds."""
     deployed: Service
     """Its spec in the previous state, which is empty if it is new or lost."""
     needs: Collection[str] = ()
@@ -128,7 +128,7 @@ class Plan:
     values: versions.Parts
     """The commands, variables, configs and backend port that replace the requested ones."""
     is_suspended: bool
-    """Whether it is a job that gets zero replicas instead of the requested number."""
+    """Whether it is a job that gets zero replicas. All other services get the requested number."""
     reasons: Reasons
     hold: record.Hold | None
     """The rollback that continues after this update."""

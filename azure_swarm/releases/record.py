@@ -73,7 +73,7 @@ class Hold:
     rejected: Sequence[versions.Version]
     """The versions that were rolled back."""
     is_suspended: bool = False
-    """Whether the service is a one-off job, which is suspended while it is rolled back."""
+    """Whether the service is a one-off job, which each update that continues this hold suspends."""
 
     @property
     def replaces_image(self) -> bool:
@@ -170,6 +170,10 @@ class Promotion:
     """The `Version.source` of each digest. Promotions of 0.3.0 do not have it."""
     tested_ports: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The release's backend ports, for each service whose compose files have changed since."""
+
+    def has_newer_files(self, service: str) -> bool:
+        """True if the checkout's compose files for a service differ from those of the release."""
+        return service in self.tested_ports
 
 
 @dataclasses.dataclass

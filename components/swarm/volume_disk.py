@@ -19,7 +19,6 @@ from azure_swarm.providers.swarm import sdk
 
 # The zone-redundant variant of each disk type, which Azure replicates across three zones.
 _ZONE_REDUNDANT = {"StandardSSD_LRS": "StandardSSD_ZRS", "Premium_LRS": "Premium_ZRS"}
-"""The attribute of the root stack resource that has the names of the program's data disks."""
 # Programs of 0.4.0 import this function from here.
 put_on_disk = disk_volumes.put_on_disk
 

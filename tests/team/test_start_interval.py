@@ -92,6 +92,18 @@ def test_an_older_image_keeps_its_start_period_while_main_has_a_shorter_one(fast
     assert read_start_period(fast_lab, "prod") == 300 + 30 + 30
 
 
+def test_an_image_from_another_stack_gets_a_shorter_start_period(fast_lab):
+    ada = fast_lab.start({"web": WEB | {"ports": ["80:3000"]}}, stacks=("test", "prod"))
+    ada.set("prod", imagesFrom="test")
+
+    for version, option in (("v1", "--start-period=5m"), ("v2", "--retries=3")):
+        write_dockerfile(ada, version, option)
+        ada.must("up -s test --yes")
+        ada.must("up -s prod --yes")
+
+    assert read_start_period(fast_lab, "prod") == 30
+
+
 def test_a_service_that_no_longer_starts_first_does_not_restart_for_that(fast_lab):
     web = make_site()["web"] | {"mem_reservation": "1g"}
     ada = fast_lab.start({"web": web, "worker": WEB | {"mem_reservation": "512m"}})

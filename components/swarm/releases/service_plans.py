@@ -101,7 +101,7 @@ class ServicePlans:
             version=dataclasses.replace(version, source=requested.source),
             supply=requested.supply,
             group=self._images.get_group(key),
-            builder=specs[self._model.built_by.get(key, key)]["Name"],
+            image_owner=specs[self._model.built_by.get(key, key)]["Name"],
             deployed=self._images.get_deployed(key),
             needs={specs[other]["Name"] for other in needs},
             follows_tag=requested.follows_tag,

@@ -54,9 +54,7 @@ def probe_starting_tasks(
             period = _extend_start_period(timings)
             is_inherited = "StartPeriod" not in Service(spec).health_check
             # An older image may be a slower starter than the checkout's Dockerfile says.
-            may_be_older = not update.builds_checkout or update.may_override(
-                spec["Name"]
-            )
+            may_be_older = update.record.promotion or update.may_override(spec["Name"])
             if is_inherited and may_be_older:
                 period = max(period, deployed_period)
             spec.update(_add_start_interval(Service(spec), period))

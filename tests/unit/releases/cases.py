@@ -185,7 +185,7 @@ class Stack:
             version=version,
             supply=supply,
             group=fields["code"],
-            builder=qualify(fields.get("image_of", name)),
+            image_owner=qualify(fields.get("image_of", name)),
             deployed=deployed,
             needs=set(map(qualify, fields.get("needs", ()))),
             follows_tag=supply is plans.Supply.PULL and update.request.pull,
