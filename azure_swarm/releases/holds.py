@@ -81,6 +81,8 @@ def _decide_group(
         if hold and (update.keeps_images or _is_rejected(update, hold, member)):
             held[member.name] = hold
         elif hold and hold.applies_to_source(member.version.source):
+            # The code is still the rejected one, but a restored value was edited. That counts as
+            # a fix for all services with this source.
             is_fixed |= hold.replaces_image
     if is_fixed:
         return {name: held[name] for name in held if not held[name].replaces_image}
@@ -158,10 +160,22 @@ def _extend(
         # It had this source before the rejected release.
         return None
 
+    rejected = _list_rejected(model, wanted, target)
+    if earlier := stored.holds.get(member.name):
+        rejected += [one for one in earlier.rejected if one not in rejected]
+    return record.Hold(
+        model.release, target, rejected, _is_job(stored, model, member, target)
+    )
+
+
+def _list_rejected(
+    model: record.Hold, wanted: versions.Version, target: versions.Version
+) -> list[versions.Version]:
+    """Return the images that `model` rejects, with the values of the service that follows it."""
     # If only the compose files had changed, an edit since then may have fixed these values.
     is_edited = not any(one.has_content(wanted.source) for one in model.rejected)
     undone = target if is_edited and _is_rebuild(model) else wanted
-    rejected = [
+    return [
         dataclasses.replace(
             version,
             hashes=undone.hashes,
@@ -170,11 +184,6 @@ def _extend(
         )
         for version in model.rejected
     ]
-    if earlier := stored.holds.get(member.name):
-        rejected += [one for one in earlier.rejected if one not in rejected]
-    return record.Hold(
-        model.release, target, rejected, _is_job(stored, model, member, target)
-    )
 
 
 def _find_former_port(
@@ -244,6 +253,7 @@ def _is_held_elsewhere(stored: record.Record, name: str, hold: record.Hold) -> b
 
 
 def _is_rebuild(hold: record.Hold) -> bool:
+    """True if a hold rejects only other builds of the restored code, as after a compose edit."""
     target = hold.target
     return not hold.restores_values and all(
         target.code and one.code == target.code and not one.has_content(target.source)

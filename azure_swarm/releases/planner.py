@@ -8,6 +8,9 @@ spec. A job whose last run has failed runs again too, and a suspended job does n
 leaves a job's spec alone, and only a later update suspends it. So if a fix directly follows the
 rollback, a job that has completed with the same spec does not run again.
 
+The spec has the image's digest, which changes with any file of the build context. That includes a
+compose file in the context, although only a change of source code ends a rollback.
+
 docs/adr/releases.md defines the terms, and tests/unit/releases/planner has a file for each case.
 """
 
@@ -155,13 +158,13 @@ def _choose_values(
         return restored.list_parts(service.version), {}
     working = update.record.find_working(service.name)
     has_failed = update.keeps_images and service.name in update.record.failed
-    changed = (
-        is_older and has_failed and working and working.list_restorable(service.version)
-    )
+    if not (is_older and has_failed and working):
+        return {}, {}
+    changed = working.list_restorable(service.version)
     if not changed:
         return {}, {}
     names = ", ".join(sorted(changed))
-    if service.deployed.source:
+    if service.deployed.image:
         # A service that still exists gets the requested values, which may be its fix.
         return {}, {Reason.UNTESTED_VALUES: names}
     return changed, {Reason.WORKING_VALUES: names}
@@ -274,7 +277,8 @@ def _list_refusals(
 def _index_ending_tags(situation: Situation, held: holds.Holds) -> dict[str, Tags]:
     """Return, for each rolled-back service, the tags that would end its rollback if they moved.
 
-    A pulled service watches its own tag. A job that ends with any fix watches all of them.
+    A pulled service watches its own tag, unless the rollback has also restored its values. A job
+    that ends with any fix watches all tags of its application.
     """
     by_source: dict[str, holds.Holds] = collections.defaultdict(dict)
     for name, hold in held.items():

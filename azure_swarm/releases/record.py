@@ -117,6 +117,7 @@ class Hold:
         for rejected in self.rejected:
             restored = self.target.list_restorable(rejected)
             is_unchanged = restored.keys().isdisjoint(wanted.list_edits(rejected))
+            # A revert of an untracked or compose file leaves the hash of the source code the same.
             is_reverted = not restored and self.target.has_content(wanted.source)
             if (
                 is_reverted
