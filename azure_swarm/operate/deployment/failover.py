@@ -126,6 +126,7 @@ class Failover:
         data_disk = managed_disk.ManagedDisk(self._azure, self._attachment["diskId"])
         facts = await copies.read_swarm(client)
         users = [item for item in facts.services if disk.follows(item["Spec"])]
+        users.sort(key=lambda item: item["Spec"]["Name"])
         target = await self._choose(data_disk, facts, users, target)
 
         owner = (await data_disk.find_machine()).lower()
