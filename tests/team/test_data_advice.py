@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from azure_swarm.components.swarm import volume_disk
+from azure_swarm.components.swarm.volumes import disk_volumes
 from tests.team.data_story import LARGER, ON_WORKER, PGDATA, UP, Story, service
 
 pytestmark = pytest.mark.long
@@ -83,7 +83,7 @@ def test_stop_first_moves_a_volume_to_the_data_disk(fast_lab):
 def test_a_storage_label_moves_a_volume_to_the_data_disk(fast_lab, monkeypatch):
     # The settings always label a host. Only a custom program can omit the label.
     with monkeypatch.context() as patch:
-        patch.setattr(volume_disk, "find_host", lambda _hosts: None)
+        patch.setattr(disk_volumes, "find_host", lambda _hosts: None)
         story = Story(fast_lab, db=service("data:/data"))
 
     assert "give exactly one HostPlan the labels" in story.first

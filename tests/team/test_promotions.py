@@ -1,5 +1,7 @@
 """What `promote` shows and deploys, and what later updates keep of it."""
 
+from unittest import mock
+
 import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ed25519
@@ -209,7 +211,7 @@ def test_promotions_from_before_any_release_list_can_be_rolled_back(
         digests = {"notes_web": read_digest(ada, number)}
         ada.set("prod", imagesFrom="test", imageDigests=digests)
         with monkeypatch.context() as older:
-            older.setattr(release_record, "ReleaseRecord", lambda *_arguments: None)
+            older.setattr(release_record.ReleaseRecord, "_write", mock.AsyncMock())
             assert ada.pulumi("up -s prod --yes --skip-preview").code == 0
 
     ada.must("rollback -s prod --yes")
