@@ -4,6 +4,7 @@ Needs neither Docker nor Pulumi. Every key is listed in `schema`, with the funct
 reads it. A file passes through the modules in this order:
 
 `load`, which `loader` leads
+    file_trees       reads and records each file, so that a later update can read it again
     documents        parses the YAML, with `characters` and `scalars`
     interpolation    replaces variables; `env_files` reads them from files, and
                      `secret_texts` follows those that may be passwords
@@ -12,7 +13,7 @@ reads it. A file passes through the modules in this order:
     schema           reads each key, with `readers` and `short_syntax`
     sections         resolves paths and external objects
     merging          merges several files, `include` and `extends`
-    normalization    applies profiles, and finishes the `model.Project`
+    normalization    applies profiles and replicas, and finishes the `model.Project`
     overrides        warns of mounts for data that a later file's tag removes
 `attach_local_files`
     data_folders     turns folders for data into volumes; `local_folders` looks into them

@@ -13,8 +13,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from azure_swarm import user_files
-from azure_swarm.compose import errors, local_folders, model, secret_texts, sections
+from azure_swarm.compose import errors, model, secret_texts, sections
 
 # A whole word that is neither the scheme of a URL nor a part of a path.
 _HOST = re.compile(r"(?<![\w.-])(?<![^/]/)[\w.-]+(?![\w.-]|://)")
@@ -166,10 +165,10 @@ def _read_files(project: model.Project, service: dict[str, Any]) -> Iterator[str
     # The compose files mention every container name, since they declare it.
     own = {os.path.abspath(document.file) for document in project.files}
     for file in files:
-        if str(file) in own or not os.path.isfile(file):
+        if str(file) in own or not project.tree.is_file(file):
             continue
         with contextlib.suppress(OSError):
-            yield user_files.read(file).decode(errors="replace")
+            yield project.tree.read(file).decode(errors="replace")
 
 
 def _list_mounted_files(
@@ -182,8 +181,8 @@ def _list_mounted_files(
         sections.check_inside(source, project.directory, project.options)
     except errors.Refusal:
         return []
-    if not os.path.isdir(source):
+    if not project.tree.is_folder(source):
         return [source]
-    found = itertools.islice(local_folders.find_entries(source), _MOST_ENTRIES + 1)
+    found = itertools.islice(project.tree.find_entries(source), _MOST_ENTRIES + 1)
     entries = list(found)
     return entries if len(entries) <= _MOST_ENTRIES else []

@@ -7,7 +7,6 @@ import base64
 import json
 from typing import Any
 
-from azure_swarm import user_files
 from azure_swarm.compose import (
     errors,
     model,
@@ -219,7 +218,7 @@ def _make_seccomp(project: model.Project, profile: str) -> dict[str, str]:
     file = project.directory / profile
     sections.check_inside(file, project.directory, project.options, profile)
     try:
-        rules = json.loads(user_files.read(file))
+        rules = json.loads(project.tree.read(file))
     except (OSError, ValueError) as error:
         wanted = "unconfined, or a readable file with a profile in JSON"
         raise errors.expected(wanted, profile) from error

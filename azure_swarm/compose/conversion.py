@@ -5,13 +5,13 @@ import dataclasses
 import pathlib
 from typing import Any
 
-from azure_swarm import user_files, wording
+from azure_swarm import wording
 from azure_swarm.compose import (
     aliases,
     engine_rules,
     errors,
+    file_trees,
     labels,
-    local_folders,
     model,
     published_ports,
     secret_texts,
@@ -51,6 +51,10 @@ class Build:
 
     `additional_contexts` maps each name to its folder or address.
     """
+    tree: file_trees.Tree = dataclasses.field(
+        default_factory=file_trees.Tree, compare=False, repr=False
+    )
+    """The files that have the Dockerfile."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -298,11 +302,12 @@ def _make_build(project: model.Project, name: str) -> Build:
     }
     return Build(
         context=pathlib.Path(build["context"]),
-        dockerfile=local_folders.choose_dockerfile(build),
+        dockerfile=project.tree.choose_dockerfile(build),
         args=args,
         target=build.get("target", ""),
         dockerfile_inline=build.get("dockerfile_inline", ""),
         options=filled(options),
+        tree=project.tree,
     )
 
 
@@ -447,7 +452,7 @@ def _read_data(project: model.Project, section: str, key: str) -> bytes:
         data = project.options.stored.read(pathlib.Path(declaration["file"]))
     else:
         try:
-            data = user_files.read(pathlib.Path(declaration["file"]))
+            data = project.tree.read(pathlib.Path(declaration["file"]))
         except (OSError, ValueError) as error:
             reason = getattr(error, "strerror", error)
             text = f"must be a readable file; got {declaration['file']}: {reason}."

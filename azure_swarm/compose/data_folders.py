@@ -13,7 +13,13 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import wording
-from azure_swarm.compose import container_specs, errors, local_folders, model
+from azure_swarm.compose import (
+    container_specs,
+    errors,
+    file_trees,
+    local_folders,
+    model,
+)
 from azure_swarm.engine_api import ApiObject, Service, homes, mounts
 
 # Such as nginx.conf, Caddyfile and .env, but not conf.d, pg-17.2 or .cache.
@@ -60,7 +66,7 @@ def declare_volumes(
             continue
         suffix = f"_{_make_key(project, folder)}"
         is_deployed = any(name.endswith(suffix) for name in existing)
-        if is_for_data(volume):
+        if is_for_data(volume, project.tree):
             target = posixpath.normpath(volume.get("target", ""))
             specs = deployed(f"{project.stack}_{path[1]}")
             # The notice then explains why a running service changes.
@@ -170,7 +176,7 @@ def warn_of_host_folders(project: model.Project) -> None:
         project.warn(path, reason)
 
 
-def is_for_data(volume: dict[str, Any]) -> bool:
+def is_for_data(volume: dict[str, Any], tree: file_trees.Tree) -> bool:
     """True if a mounted local path is a folder that has no files in a fresh clone."""
     source: model.LocalPath = volume["source"]
     if source.written.startswith("~"):
@@ -178,6 +184,8 @@ def is_for_data(volume: dict[str, Any]) -> bool:
         return False
 
     folder = pathlib.Path(source)
+    if folder in tree:
+        return tree.is_folder(folder) and tree.is_empty(folder)
     if not os.path.exists(folder):
         names = (folder.name, posixpath.basename(volume.get("target", "")))
         is_file = any(map(_FILE_NAME.fullmatch, names))
@@ -218,6 +226,7 @@ def _declare_volume(
             )
             raise project.refuse(path, text)
     project.volumes[key] = {}
+    project.tree.note_data_folder(folder)
     reason = (
         f"becomes the named volume {name}. "
         f"Files in the local folder {local_folders.decode(relative)} are not copied to it"

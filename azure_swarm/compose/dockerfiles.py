@@ -13,7 +13,7 @@ import shlex
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from azure_swarm.compose import conversion, errors, local_folders, model, scalars
+from azure_swarm.compose import conversion, errors, model, scalars
 from azure_swarm.engine_api import Service
 
 _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?-([^}$]*))?\})")
@@ -95,20 +95,23 @@ def find_build(project: model.Project, name: str) -> conversion.Build | None:
         return None
     return conversion.Build(
         context=pathlib.Path(build["context"]),
-        dockerfile=local_folders.choose_dockerfile(build),
+        dockerfile=project.tree.choose_dockerfile(build),
         args={key: value for key, value in build.get("args", {}).items() if value},
         target=build.get("target", ""),
         dockerfile_inline=build.get("dockerfile_inline", ""),
+        tree=project.tree,
     )
 
 
 def read_text(build: conversion.Build) -> str:
     """Return the text of a build's Dockerfile, or an empty string if it is unreadable."""
-    file = build.context / build.dockerfile
+    if build.dockerfile_inline:
+        return build.dockerfile_inline
     try:
-        return build.dockerfile_inline or file.read_text("utf-8-sig", errors="replace")
+        content = build.tree.read(build.context / build.dockerfile)
     except OSError:
         return ""
+    return re.sub("\r\n?", "\n", content.decode("utf-8-sig", errors="replace"))
 
 
 def read_stage(build: conversion.Build) -> Stage:

@@ -6,7 +6,7 @@ import posixpath
 import re
 
 from azure_swarm import lookups
-from azure_swarm.compose import dockerfiles, errors, local_folders, model
+from azure_swarm.compose import dockerfiles, errors, model
 
 _WILDCARDS = {"**": "(.*/)?", "**/": "(.*/)?", "*": "[^/]*", "?": "[^/]"}
 # Wildcards, a set of characters, an escaped character, or any other one.
@@ -109,7 +109,7 @@ def list_contexts(
         context = pathlib.Path(build["context"])
         dockerfile = None
         if "dockerfile_inline" not in build:
-            dockerfile = context / local_folders.choose_dockerfile(build)
+            dockerfile = context / project.tree.choose_dockerfile(build)
         builders.setdefault((context, find_file(context, dockerfile)), name)
         for place in build.get("additional_contexts", {}).values():
             if os.path.isdir(place):

@@ -21,6 +21,7 @@ import yaml
 from azure_swarm import user_files
 from azure_swarm.compose import characters, errors, scalars
 
+_Read = Callable[[pathlib.Path], bytes]
 _MERGE = "<<"
 _MERGE_KEY = object()
 _MISSING = object()
@@ -140,12 +141,12 @@ class Document:
         return next(itertools.islice(roots, self.index, None), None)
 
 
-def read_file(file: pathlib.Path) -> list[Document]:
+def read_file(file: pathlib.Path, read: _Read = user_files.read) -> list[Document]:
     """Read the documents of a file.
 
     Raise a `FileError` if the top level of one is not a mapping.
     """
-    data = read_bytes(file)
+    data = read_bytes(file, read)
     values = read_values(data, file) or [None]
     text = characters.decode(data, file)
 
@@ -161,10 +162,10 @@ def read_file(file: pathlib.Path) -> list[Document]:
     return documents
 
 
-def read_bytes(file: pathlib.Path) -> bytes:
+def read_bytes(file: pathlib.Path, read: _Read = user_files.read) -> bytes:
     """Return the content of a file, or raise a `FileError`."""
     try:
-        return user_files.read(file)
+        return read(file)
     except OSError as error:
         sentence = f"the file cannot be read: {error.strerror}."
         raise errors.FileError(file, sentence) from error

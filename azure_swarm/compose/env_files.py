@@ -15,7 +15,6 @@ Values may be passwords, so each is a `SecretText`, and no message shows a part 
 """
 
 import collections
-import os
 import pathlib
 import re
 from collections.abc import Iterator, Mapping, MutableMapping
@@ -136,10 +135,8 @@ def list_mounted(project: model.Project) -> Iterator[env_sources.Use]:
         for volume in service.get("volumes", ()):
             if isinstance(volume.get("source"), model.LocalPath):
                 file = pathlib.Path(volume["source"])
-                is_env_file = _FILE_NAME.fullmatch(file.name) and not os.path.isdir(
-                    file
-                )
-                if is_env_file and file not in known:
+                is_folder = project.tree.is_folder(file)
+                if _FILE_NAME.fullmatch(file.name) and not (is_folder or file in known):
                     yield env_sources.Use(file, project.options.stored.exists(file))
 
 

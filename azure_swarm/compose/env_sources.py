@@ -12,7 +12,7 @@ import pathlib
 import re
 from collections.abc import Mapping
 
-from azure_swarm.compose import documents
+from azure_swarm.compose import documents, file_trees
 
 SETTING = "envFiles"
 ENCRYPTED = b"# The content of this file is encrypted.\n"
@@ -63,8 +63,10 @@ class StoredFiles:
         self,
         setting: Mapping[str, str] | None = None,
         folder: pathlib.Path = pathlib.Path(),
+        tree: file_trees.Tree | None = None,
     ) -> None:
-        """Decode the setting, whose paths start in `folder`."""
+        """Decode the setting, whose paths start in `folder`. `tree` has the local files."""
+        self.tree = tree or file_trees.Tree()
         self.contents = {
             normalize(folder / path): base64.b64decode(value.removeprefix(_PREFIX))
             for path, value in (setting or {}).items()
@@ -80,17 +82,17 @@ class StoredFiles:
 
     def exists(self, file: pathlib.Path) -> bool:
         """True if the stack or this machine has a file."""
-        return file in self or os.path.isfile(file)
+        return file in self or self.tree.is_file(file)
 
     def read(self, file: pathlib.Path) -> bytes:
         """Return the stored content, or else the local one. Raise a `FileError`."""
         if file in self:
             return self.contents[normalize(file)]
-        return documents.read_bytes(file)
+        return documents.read_bytes(file, self.tree.read)
 
     def read_size(self, file: pathlib.Path) -> int:
         """Return the size in bytes of the stored file, or else of the local one."""
-        return len(self.read(file)) if file in self else file.stat().st_size
+        return len(self.read(file)) if file in self else self.tree.read_size(file)
 
 
 @dataclasses.dataclass

@@ -7,6 +7,7 @@ import zoneinfo
 from collections.abc import Callable
 from typing import Any, TypeVar
 
+from azure_swarm import wording
 from azure_swarm.compose import errors, model, service_specs
 from azure_swarm.engine_api import automation, cron, databases, homes, overlap
 
@@ -187,6 +188,13 @@ class _Service:
             expected = f"{allowed.low} to {allowed.high}, as {automation.RANGE} says"
             raise self._refuse(("replicas",), errors.expected(expected, replicas).text)
         self._keys["deploy"] = self._deploy | {"replicas": replicas}
+        if key := self._project.find_scaling(self._name):
+            setting = f"{wording.spell('the setting replicas')}.{key}"
+            reason = (
+                f"takes only its initial number from {setting}, because {automation.RANGE} "
+                "lets a running service keep any number in its range"
+            )
+            self._project.warn(("services", self._name), reason)
 
     def _check_target(self, allowed: automation.Range | None) -> None:
         if allowed is None:

@@ -6,6 +6,7 @@ read: the words of the file decide, never what a dialect refuses.
 
 import collections
 import dataclasses
+import functools
 import os
 import pathlib
 import re
@@ -56,6 +57,7 @@ def load(
     profiles: Iterable[str] = (),
     secrets: Mapping[str, Any] | None = None,
     stored: env_sources.StoredFiles | None = None,
+    replicas: Mapping[str, int] | None = None,
 ) -> model.Project:
     """Load compose files, later ones merged over earlier ones.
 
@@ -65,7 +67,7 @@ def load(
     Without a `dialect`, the files decide. With `strict`, a key without effect is an
     error. With `allow_outside`, paths may leave the project's directory. `profiles`
     lists the active ones; without any, the variable `COMPOSE_PROFILES` does.
-    `secrets` and `stored` are as in `Options`.
+    `secrets`, `stored` and `replicas` are as in `Options`.
 
     Raise a `ComposeError` if a file is refused.
     """
@@ -77,8 +79,9 @@ def load(
         active,
         secrets or {},
         stored=stored or env_sources.StoredFiles(),
+        replicas=replicas or {},
     )
-    read = read_files(files)
+    read = read_files(files, _make_reader(options))
     reading = ""
     if dialect is None:
         dialect, reading = choose_dialect(read)
@@ -89,7 +92,9 @@ def load(
     return project
 
 
-def read_files(files: Sequence[pathlib.Path]) -> list[documents.Document]:
+def read_files(
+    files: Sequence[pathlib.Path], read_file: _Reader = documents.read_file
+) -> list[documents.Document]:
     """Read the documents of one or more files.
 
     Raise a `ComposeError` if a file cannot be read.
@@ -97,7 +102,11 @@ def read_files(files: Sequence[pathlib.Path]) -> list[documents.Document]:
     if not files:
         sentence = "At least one compose file must be given; got none."
         raise errors.ComposeError("", sentence)
-    return [document for file in files for document in documents.read_file(file)]
+    return [document for file in files for document in read_file(file)]
+
+
+def _make_reader(options: model.Options) -> _Reader:
+    return functools.partial(documents.read_file, read=options.stored.tree.read)
 
 
 def load_documents(
@@ -105,7 +114,7 @@ def load_documents(
     stack: str,
     options: model.Options,
     dialect: model.Dialect,
-    read_file: _Reader = documents.read_file,
+    read_file: _Reader | None = None,
 ) -> model.Project:
     """Load files that were already read. `read_file` reads those that they name."""
     if dialect is model.Dialect.STACK:
@@ -113,6 +122,7 @@ def load_documents(
         files = [file for file in files if file.index == 0]
 
     directory = _find_directory(files[0].file)
+    read_file = read_file or _make_reader(options)
     return _Loader(stack, dialect, directory, options, read_file).load_project(files)
 
 
@@ -607,7 +617,7 @@ class _Loader:
         file: str,
     ) -> pathlib.Path:
         located = self._locate(source, path, file)
-        if not os.path.isfile(located):
+        if not self._options.stored.tree.is_file(located):
             raise source.refuse(path, f"must name a file; {file} does not exist.")
         return located
 

@@ -15,11 +15,10 @@ import os
 import pathlib
 import posixpath
 import re
-import stat
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm import user_files, wording
+from azure_swarm import wording
 from azure_swarm.compose import (
     conversion,
     data_folders,
@@ -60,14 +59,15 @@ def attach(
     data = data_folders.declare_volumes(project, deployed)
 
     for name, service in project.services.items():
-        if "build" in service:
+        # Nothing is built from an archive, whose build contexts may have moved since.
+        if "build" in service and not project.tree.has_archive:
             build = service["build"]
             context = pathlib.Path(build["context"])
             if "dockerfile_inline" in build:
                 wanted = "a folder"
                 exists = os.path.isdir(context)
             else:
-                dockerfile = local_folders.choose_dockerfile(build)
+                dockerfile = project.tree.choose_dockerfile(build)
                 wanted = f"a folder with the file {dockerfile}"
                 exists = os.path.isfile(context / dockerfile)
             if not exists:
@@ -129,7 +129,8 @@ def _replace_mount(
         raise errors.Refusal("must have a target, since its type is bind.")
 
     # A socket cannot be copied either.
-    is_folder = os.path.exists(source) and not os.path.isfile(source)
+    tree = project.tree
+    is_folder = tree.exists(source) and not tree.is_file(source)
     if is_folder and source not in data and not volume.get("read_only"):
         raise errors.Refusal(_explain_writable_folder(project, source))
     data_folders.check_nesting(project, path, source, data)
@@ -139,7 +140,7 @@ def _replace_mount(
         return [named]
 
     stored = project.options.stored
-    if source not in stored and not os.path.exists(source):
+    if source not in stored and not tree.exists(source):
         if env_files.is_excused(source, project.options.environment):
             return []
         is_env_file = any(use.file == source for use in project.env_uses)
@@ -152,7 +153,7 @@ def _replace_mount(
     is_file = stored.exists(source)
     # Making a deployed tmpfs read-only would restart the tasks, and so discard their files.
     is_writable = any(_has_writable_tmpfs(spec, volume["target"]) for spec in deployed)
-    if not is_file and local_folders.is_empty(source):
+    if not is_file and tree.is_empty(source):
         effect = "is lost when the task ends" if is_writable else "is rejected"
         reason = (
             "is an empty folder in memory, and anything that the container writes "
@@ -172,14 +173,12 @@ def _replace_mount(
     for file in files:
         relative = local_folders.decode(file.relative_to(source))
         target = posixpath.normpath(posixpath.join(volume["target"], relative))
-        # Git knows only whether the owner may execute a file; the rest is the umask's.
-        is_executable = file not in stored and file.stat().st_mode & stat.S_IXUSR
-        mode = 0o755 if is_executable else 0o644
+        mode = 0o755 if file not in stored and tree.is_executable(file) else 0o644
         key = _declare_config(project, file)
         configs.append({"source": key, "target": target, "mode": mode})
     service["configs"] = [*service.get("configs", []), *configs]
 
-    if keys := list(filter(_has_private_key, files)):
+    if keys := [file for file in files if _has_private_key(project, file)]:
         reason = (
             f"has a private key in {local_folders.join_names(keys, project.directory)}, "
             "which is deployed as a config, readable on every manager and by every user of "
@@ -242,7 +241,7 @@ def _list_files(
     empty = []
     links = []
     stored = project.options.stored
-    entries = set(local_folders.find_entries(folder))
+    entries = set(project.tree.find_entries(folder))
     entries |= {
         file for file in project.env_files if file in stored and folder in file.parents
     }
@@ -278,13 +277,14 @@ def _list_files(
             f"{wording.spell(sections.UNLESS_ALLOWED)}"
         )
         project.warn(path, reason)
+    project.tree.mounted_folders[folder] = files
     return files
 
 
-def _has_private_key(file: pathlib.Path) -> bool:
+def _has_private_key(project: model.Project, file: pathlib.Path) -> bool:
     """True if a file has a private key in the format of PEM or OpenSSH."""
     try:
-        return _PRIVATE_KEY.search(user_files.read(file)) is not None
+        return _PRIVATE_KEY.search(project.tree.read(file)) is not None
     except OSError:
         # The conversion refuses a file that cannot be read.
         return False

@@ -4,7 +4,7 @@ import fnmatch
 import os
 import pathlib
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
 _LEFTOVERS = (
     # macOS and Windows
@@ -122,10 +122,3 @@ def join_names(files: list[pathlib.Path], folder: pathlib.Path) -> str:
 def decode(path: pathlib.Path | str) -> str:
     """Return a path as UTF-8 reads it, whatever the locale."""
     return os.fsencode(path).decode(errors="replace")
-
-
-def choose_dockerfile(build: Mapping[str, str]) -> str:
-    """Return the Dockerfile of a `build` section. Like Docker, accept a lowercase name."""
-    names = ("Dockerfile", "dockerfile")
-    found = (name for name in names if os.path.isfile(f"{build['context']}/{name}"))
-    return build.get("dockerfile") or next(found, "Dockerfile")

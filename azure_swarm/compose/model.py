@@ -8,7 +8,14 @@ import pathlib
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple, Self, TypeVar
 
-from azure_swarm.compose import documents, env_sources, errors, interpolation
+from azure_swarm import wording
+from azure_swarm.compose import (
+    documents,
+    env_sources,
+    errors,
+    file_trees,
+    interpolation,
+)
 from azure_swarm.engine_api import names
 
 Section = dict[str, dict[str, Any]]
@@ -177,6 +184,8 @@ class Options:
         compare=False,
     )
     """The env files that take the place of local ones."""
+    replicas: Mapping[str, int] = dataclasses.field(default_factory=dict)
+    """What services have in place of their replicas: `web`, or `shop_web` in one stack."""
 
 
 @dataclasses.dataclass
@@ -228,6 +237,16 @@ class Project:
         repr=False,
     )
     """By name, what a deployment puts in place of each placeholder."""
+
+    @property
+    def tree(self) -> file_trees.Tree:
+        """The local files, through which everything that affects a spec must be read."""
+        return self.options.stored.tree
+
+    def find_scaling(self, service: str) -> str | None:
+        """Return the key of the option `replicas` that applies to a service."""
+        keys = (f"{self.stack}_{service}", service)
+        return next((key for key in keys if key in self.options.replicas), None)
 
     def object_name(self, section: str, key: str) -> str:
         """Return the name on the swarm of the object that is declared under `key`."""
@@ -335,6 +354,12 @@ class Project:
     ) -> errors.KeyRefused:
         """Return the error that refuses a key of the merged files."""
         place = self.locate(self._find_entry(path))
+        if path[2:] == ("deploy", "replicas") and (
+            key := self.find_scaling(str(path[1]))
+        ):
+            text += (
+                f" The value comes from {wording.spell('the setting replicas')}.{key}."
+            )
         refusal = errors.Refusal(text, self.get_written(path), missing)
         return interpolation.refuse(place, refusal, self.list_unset(path))
 

@@ -75,6 +75,9 @@ def normalize(project: model.Project) -> None:
     is_stack = project.dialect is model.Dialect.STACK
     for name, service in project.services.items():
         _move_to_deploy(project, name, service)
+        if scaling := project.find_scaling(name):
+            replicas = project.options.replicas[scaling]
+            service["deploy"] = {**service.get("deploy", {}), "replicas": replicas}
         # Services that extend each other share their mounts, so these are copied.
         volumes = [*service.pop("volumes", []), *service.pop("tmpfs", [])]
         service["volumes"] = [dict(volume) for volume in volumes]

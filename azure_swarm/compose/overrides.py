@@ -2,7 +2,7 @@
 
 import dataclasses
 import json
-import os
+import pathlib
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Sequence
@@ -75,7 +75,7 @@ def warn_of_lost_data(project: model.Project, removals: Iterable[Removal]) -> No
         written = place.written
         entry = written if isinstance(written, str) else json.dumps(written)
         remedy = f"'- {entry}'"
-        if _has_committed_files(removal.volume):
+        if _has_committed_files(project, removal.volume):
             remedy = "a named volume for each folder with data"
         reason = (
             f"drops the mount at {target} that {place} declares, so the files there are "
@@ -108,15 +108,15 @@ def may_lose_data(project: model.Project, name: str, volume: dict[str, Any]) -> 
     target = posixpath.normpath(volume["target"])
     if homes.is_cache(target) or not is_removed(project, name, target):
         return False
-    if _has_committed_files(volume):
+    if _has_committed_files(project, volume):
         # Removing the whole source tree is the usual purpose of an override file.
         context = project.services[name].get("build", {}).get("context")
         is_source_tree = source == context or project.directory.is_relative_to(source)
-        return os.path.isdir(source) and not is_source_tree
+        return project.tree.is_folder(pathlib.Path(source)) and not is_source_tree
     return isinstance(source, model.LocalPath) or volume["type"] == "volume"
 
 
-def _has_committed_files(volume: dict[str, Any]) -> bool:
+def _has_committed_files(project: model.Project, volume: dict[str, Any]) -> bool:
     """True for a mount of a local path that does not become a volume by itself."""
     is_local = isinstance(volume["source"], model.LocalPath)
-    return is_local and not data_folders.is_for_data(volume)
+    return is_local and not data_folders.is_for_data(volume, project.tree)

@@ -9,7 +9,7 @@ import re
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.compose import data_folders, dockerfiles, model
+from azure_swarm.compose import data_folders, dockerfiles, file_trees, model
 from azure_swarm.engine_api import databases
 from azure_swarm.scaffold import images
 
@@ -53,7 +53,9 @@ class Mount:
     @functools.cached_property
     def is_empty_in_clone(self) -> bool:
         """True for a folder that is missing, empty or ignored by git."""
-        return not self.is_in_home and data_folders.is_for_data(self.volume)
+        return not self.is_in_home and data_folders.is_for_data(
+            self.volume, file_trees.Tree()
+        )
 
     @property
     def is_in_image(self) -> bool:

@@ -1,7 +1,6 @@
 """Reads the files that a proxy mounts, with each value as a label."""
 
 import dataclasses
-import os
 import pathlib
 import posixpath
 import tomllib
@@ -64,11 +63,12 @@ class Files:
         """List the files for Traefik in a folder and below."""
         folder = self._resolve(name)
         inside = [each for each in self._mounts if each.is_relative_to(folder)]
+        tree = self._proxy.project.tree
         found = set()
         for target in {folder, *inside}:
             source = self._find_source(target)
-            if source and source.file and os.path.isdir(source.file):
-                for file in source.file.rglob("*"):
+            if source and source.file and tree.is_folder(source.file):
+                for file in tree.find_entries(source.file):
                     if file.suffix in SUFFIXES:
                         found.add(target / file.relative_to(source.file))
             elif target.suffix in SUFFIXES or self.is_elsewhere(str(target)):
@@ -86,10 +86,10 @@ class Files:
         source = self._mounts[places[0]]
         if source.file is None:
             return source
-        if not os.path.exists(source.file):
+        project = self._proxy.project
+        if not project.tree.exists(source.file):
             return _Source(source.path)
 
-        project = self._proxy.project
         file = source.file / target.relative_to(places[0])
         try:
             sections.check_inside(file, project.directory, project.options)
@@ -104,9 +104,10 @@ class Files:
             file, _ = self._proxy.project.locate(source.path)
             shown = pathlib.Path(f"{file} ({errors.dotted(source.path)})")
             return shown, source.content.encode()
-        if not source or not source.file or not os.path.isfile(source.file):
+        tree = self._proxy.project.tree
+        if not source or not source.file or not tree.is_file(source.file):
             return pathlib.Path(name), None
-        return source.file, documents.read_bytes(source.file)
+        return source.file, documents.read_bytes(source.file, tree.read)
 
     def _parse(
         self,
