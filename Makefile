@@ -73,7 +73,7 @@ up preview: $(if $(wildcard .venv),,setup)
 $(commands):
 	@$(if $(filter names,$@),,tools/setup/run venv)
 	@STACK='$(STACK)' CLOUD=$(CLOUD) CLUSTER='$(call typed,CLUSTER)' ADMIT='$(call typed,ADMIT)' YES='$(call typed,YES)' \
-		$(foreach name,APPLICATION BUILD FORCE_DETACH KEEP_IMAGES LIFT OVERWRITE_PROTECTED PULL SUMMARY TO VERBOSE,$(name)='$(call typed,$(name))') \
+		$(foreach name,APPLICATION BUILD FORCE_DETACH KEEP_IMAGES LIFT OVERWRITE_PROTECTED PULL SUMMARY TO USE_CHECKOUT VERBOSE,$(name)='$(call typed,$(name))') \
 		$(if $(filter up preview,$@),JSON='$(call typed,JSON)') \
 		$(python) -m tools.make $@
 

@@ -302,6 +302,13 @@ config:
       and `shop_token` only to the application shop. In a stack's config file, encrypt each value with `pulumi config
       set --secret --path secrets.token`.
     default: {}
+  replicas:
+    type: object
+    description: >-
+      The number of tasks of each service, used instead of its `deploy.replicas`. The key `web` applies to all
+      applications, and `shop_web` only to the application shop. For example, run `pulumi config set --path replicas.web
+      4`.
+    default: {}
   publicPorts:
     description: >-
       The published ports to open to the internet or to `clientNetworks`. Examples are 80, 53/udp and 40000-40099. All

@@ -115,6 +115,11 @@ class Defaults:
         return self.version >= 3
 
     @property
+    def keeps_deployed_files(self) -> bool:
+        """True if edits of compose files and mounted files wait for the release of their code."""
+        return self.version >= 3
+
+    @property
     def keeps_hostnames(self) -> bool:
         """True if all tasks of a single-task service with a volume have the same hostname."""
         return self.version >= 3

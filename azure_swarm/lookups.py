@@ -5,6 +5,7 @@ A lookup returns None if its program is missing or fails. Calls that must succee
 """
 
 import json
+import os
 import pathlib
 import subprocess
 from typing import Any
@@ -15,6 +16,13 @@ def git(folder: pathlib.Path, *arguments: str) -> bytes | None:
     # A repository could name a program as its monitor.
     options = ["--no-optional-locks", "-c", "core.fsmonitor=false"]
     return _read(["git", "-C", str(folder), *options, *arguments])
+
+
+def is_tracked(file: pathlib.Path) -> bool:
+    """True if the repository that contains a file, or a link's target, tracks it."""
+    target = pathlib.Path(os.path.realpath(file))
+    arguments = ["--literal-pathspecs", "ls-files", "--", target.name]
+    return bool(git(target.parent, *arguments))
 
 
 def az(*arguments: str, seconds: float) -> Any:

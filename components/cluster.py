@@ -35,6 +35,7 @@ from azure_swarm.components.swarm import (
     swarm_cluster,
     volume_disk,
 )
+from azure_swarm.components.swarm.loading import loader
 from azure_swarm.components.swarm.ports import port_lists
 from azure_swarm.components.swarm.releases import promoted_images, update_start
 from azure_swarm.components.swarm.scopes import full, requirements, single
@@ -90,6 +91,12 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
     The key `token` applies to all applications, and `shop_token` only to the application shop.
     In a stack's config file, encrypt each value with
     `pulumi config set --secret --path secrets.token`.
+    """
+    replicas: NotRequired[Mapping[str, Annotated[int, validators.at_least(0)]]]
+    """The number of tasks of each service, used instead of its `deploy.replicas`; default none.
+
+    The key `web` applies to all applications, and `shop_web` only to the application shop. For
+    example, run `pulumi config set --path replicas.web 4`.
     """
     public_ports: NotRequired[
         Annotated[
@@ -298,6 +305,7 @@ class Cluster(pulumi.ComponentResource):
         new_paths = self._add_ready_paths()
 
         capacity.warn_of_refusals(self.network.place, declared)
+        self.swarm.record.expect_files(self._applications.sources)
         self._scope.note_baseline(
             self.swarm, self._applications, self._forwarding, declared
         )
@@ -420,12 +428,15 @@ class Cluster(pulumi.ComponentResource):
             self._plan,
             self._host_options,
             self._update,
-            allow_outside=args.get("allow_outside", False),
-            variables=args.get("variables"),
-            secrets=args.get("secrets"),
+            loader.Settings(
+                allow_outside=args.get("allow_outside", False),
+                variables=args.get("variables", {}),
+                secrets=args.get("secrets", {}),
+                env_files=args.get("env_files", {}),
+                replicas=args.get("replicas", {}),
+            ),
             site_options=self._site_options,
             disk_name=self._disk_name,
-            env_files=args.get("env_files"),
             defaults_version=self._defaults.version,
             registries=image_volumes.Access(
                 args.get("registry_accounts", {}),

@@ -125,10 +125,15 @@ JSON = Switch(
 )
 PLAN = Switch("--json", "only print the plan, as JSON", parameter="as_json", short="-j")
 SOURCE_STACK = Option("--from", "the stack whose images to run", parameter="source")
+USE_CHECKOUT = Switch(
+    "--use-checkout",
+    "deploy the edited compose files and mounted files, even without their code",
+)
 IMAGE_OPTIONS = (
     Switch("--keep-images", "keep the running images, and build nothing"),
     Switch("--pull", "update each image tag to its current digest"),
     Switch("--build", "end a promotion, and build the images from this checkout"),
+    USE_CHECKOUT,
 )
 SERVICE = Option("--service", "the service, such as web", is_positional=True)
 HOST = Option("--host", "the host, such as worker-0", is_positional=True)

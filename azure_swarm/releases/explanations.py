@@ -1,6 +1,7 @@
 """Words the planner's reasons as warnings and refusals, with the command that helps."""
 
-from collections.abc import Mapping
+import collections
+from collections.abc import Iterable, Mapping, Sequence
 
 from azure_swarm import hints
 from azure_swarm.engine_api import one_off_jobs
@@ -69,7 +70,8 @@ class Explainer:
         if reason in _SUSPENSIONS:
             return self._explain_suspension(service, _SUSPENSIONS[reason])
         if reason is Reason.ROLLBACK_CONTINUES:
-            return self._explain_rollback(service)
+            # `explain_rollbacks` covers all such services at once.
+            return ""
         if reason is Reason.ROLLBACK_ENDS:
             is_any = holds.ends_with_any_fix({name: self._stored.holds[name]})
             cause = _ANY_FIX if is_any else _FIX
@@ -109,39 +111,61 @@ class Explainer:
             "than your data."
         )
 
-    def _explain_rollback(self, service: Candidate) -> str:
-        name = service.name
-        hold = self._get_hold(name)
-        state = f"stays rolled back to release {hold.release}"
-        if hold.is_suspended and not service.spec.is_on_every_node:
-            state = "is rolled back, and does not run"
-        elif name not in self._stored.holds:
-            state = f"has a source that is rolled back, and gets the code of release {hold.release}"
-        end = "its source changes"
-        if hold.is_retriable:
-            end = "the failed update is repeated"
-        elif not service.version.source and not self._update.keeps_images:
-            end = "you lift the rollback"
-        text = f"Service '{name}' {state} until {end}. {self._advise(name)}"
-        release = self._stored.find(hold.release) or self._stored
-        if not hold.is_suspended and name not in release.services:
-            text += " If it cannot run on that code, set its replicas to 0 until then."
-        return text
+    def explain_rollbacks(self, services: Iterable[Candidate]) -> list[str]:
+        """Return one warning for each rollback that continues for some of these services."""
+        by_rollback = collections.defaultdict(list)
+        for service in services:
+            hold = self._get_hold(service.name)
+            by_rollback[hold.release, hold.is_retriable].append(service)
+        return [
+            self._explain_rollback(number, group)
+            for (number, _), group in sorted(by_rollback.items())
+        ]
 
-    def _advise(self, name: str) -> str:
-        """Return a sentence on how to deploy the version that a service's rollback rejects."""
+    def _explain_rollback(self, number: int, services: Sequence[Candidate]) -> str:
+        names = sorted(service.name for service in services)
+        application = record.get_application(names[0])
+        end = "its source changes" if len(names) == 1 else "their source changes"
+        if self._get_hold(names[0]).is_retriable:
+            end = "the failed update is repeated"
+        elif not (
+            self._update.keeps_images or any(one.version.source for one in services)
+        ):
+            end = "you lift the rollback"
+        elif self._update.releases_nothing:
+            end = "you release a fix"
+        text = (
+            f"Application '{application}' stays rolled back to release {number} in "
+            f"{', '.join(names)}, until {end}."
+        )
+
+        release = self._stored.find(number) or self._stored
+        for service in sorted(services, key=lambda one: one.name):
+            is_suspended = self._get_hold(service.name).is_suspended
+            if is_suspended and not service.spec.is_on_every_node:
+                text += f" Job '{service.name}' does not run."
+            elif not is_suspended and service.name not in release.services:
+                text += (
+                    f" Service '{service.name}' is newer, and gets the code of that release. "
+                    "If it cannot run on that code, set its replicas to 0 until then."
+                )
+        return f"{text} {self._advise(*names)}"
+
+    def _advise(self, name: str, *others: str) -> str:
+        """Return a sentence on how to deploy the version that a rollback of services rejects."""
         if self._get_hold(name).is_retriable:
             return (
                 f"To retry it, run '{self._stored.suggest_deployment(self._commands)}'."
             )
-        command = self._commands.make("rollback", LIFT=True, SERVICE=name)
-        if name not in self._stored.holds:
-            # This update extends the hold, and may rename the service that has it on record.
-            application = record.get_application(name)
-            command = self._commands.make(
-                "rollback", LIFT=True, APPLICATION=application
-            )
-        return f"To deploy it anyway, first run '{command}'."
+        application = record.get_application(name)
+        names = {name, *others}
+        held = record.select(self._stored.holds, application).keys()
+        command = self._commands.make("rollback", LIFT=True, APPLICATION=application)
+        # This update may extend the hold, and rename the service that has it on record.
+        if names < held or (names == held and not others):
+            listed = ",".join(sorted(names))
+            command = self._commands.make("rollback", LIFT=True, SERVICE=listed)
+        return f"To deploy the rejected version anyway, first run '{command}'."
 
     def _get_hold(self, name: str) -> record.Hold:
         hold = self._plans[name].hold

@@ -24,6 +24,8 @@ class Origin:
     """The result of `hash_files` for an application's compose files; 0.3.0 has none."""
     files_commit: str = dataclasses.field(default="", compare=False)
     """The commit of those files. During a rollback, it is newer than that of the images."""
+    mounted: Mapping[str, str] = dataclasses.field(default_factory=dict, compare=False)
+    """The result of `file_changes.hash_mounted` for its other files; 0.4.0 has none."""
 
     @property
     def title(self) -> str:
@@ -65,14 +67,15 @@ def read_application(paths: Sequence[pathlib.Path]) -> Origin:
 
 def hash_files(project: pathlib.Path, paths: Iterable[pathlib.Path]) -> dict[str, str]:
     """Hash the files among these paths, by their path relative to the project's folder."""
-    hashes = {}
-    for path in filter(pathlib.Path.is_file, paths):
-        # Git may check out a file with either line ending.
-        content = path.read_bytes().replace(b"\r\n", b"\n")
-        hashes[os.path.relpath(path, project)] = hashlib.sha256(content).hexdigest()[
-            :16
-        ]
-    return hashes
+    return {
+        os.path.relpath(path, project): hash_content(path.read_bytes())
+        for path in filter(pathlib.Path.is_file, paths)
+    }
+
+
+def hash_content(content: bytes) -> str:
+    """Hash a file's content. Git may check it out with either line ending."""
+    return hashlib.sha256(content.replace(b"\r\n", b"\n")).hexdigest()[:16]
 
 
 def matches_commit(commit: str, file: pathlib.Path) -> bool:

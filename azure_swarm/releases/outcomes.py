@@ -3,7 +3,7 @@
 import dataclasses
 from collections.abc import Mapping
 
-from azure_swarm.releases import origins, record, updates, versions
+from azure_swarm.releases import deployed_files, origins, record, updates, versions
 from azure_swarm.releases.plans import Candidate, Plan
 
 
@@ -29,6 +29,10 @@ class Outcome:
     checkout: origins.Origin
     checkouts: record.Origins
     """The commit that each application's files were read from."""
+    files: Mapping[str, deployed_files.DeployedFiles] = dataclasses.field(
+        default_factory=dict
+    )
+    """The files that each application of a `Cluster` was read from."""
 
     @property
     def deployed(self) -> dict[str, versions.Version]:
@@ -77,7 +81,9 @@ def make_record(outcome: Outcome) -> record.Record:
         for name in sorted({*stored.tried_newer, *outcome.results})
         if _has_tried_newer(outcome, stored, name)
     ]
-    if not outcome.update.request.application:
+    _note_files(outcome, stored)
+    has_waiting_edits = any(files.waiting for files in outcome.files.values())
+    if not (outcome.update.request.application or has_waiting_edits):
         _note_commit(outcome, stored)
 
     if not outcome.results:
@@ -107,6 +113,64 @@ def _has_tried_newer(outcome: Outcome, stored: record.Record, name: str) -> bool
     if not service.deployed.source:
         working = working.renew_ids(working, result.sent)
     return may_have_moved or not working.is_same(result.sent)
+
+
+def _has_other_spec(outcome: Outcome, stored: record.Record, name: str) -> bool:
+    """True if a long-running service has succeeded with a change that is more than new code."""
+    service = outcome.results[name].service
+    version = outcome.deployed[name]
+    working = stored.find_working(name)
+    if service.spec.is_job or working is None:
+        return not service.spec.is_job
+    if service.is_built:
+        return bool(working.list_changes(version))
+    return not working.is_same(version)
+
+
+def _note_files(outcome: Outcome, stored: record.Record) -> None:
+    """Store the files that each application runs with.
+
+    After a partial failure with other files, neither set suits all of its services.
+    """
+    stored.files = {
+        name: dataclasses.replace(files, waiting=())
+        for name, files in stored.files.items()
+        if name in outcome.files or outcome.failed or outcome.is_untouched(name)
+    }
+    failed = record.list_applications(outcome.failed)
+    changed = [
+        name for name in outcome.deployed if _has_other_spec(outcome, stored, name)
+    ]
+    # A first deployment has no earlier files.
+    affected = set(record.list_applications(changed))
+    affected &= set(record.list_applications(stored.services))
+    for name in outcome.files:
+        files = _find_commit(outcome, name)
+        is_same = name in stored.files and files.has_files_of(stored.files[name].origin)
+        if name not in failed:
+            stored.files[name] = files
+        elif name in affected and not is_same:
+            stored.mark_files(name, is_mixed=True)
+
+
+def _find_commit(outcome: Outcome, application: str) -> deployed_files.DeployedFiles:
+    """Return the files that were read, with a commit that has them if the checkout's may not.
+
+    After `git restore`, they are those of the promoted release or of the last update.
+    """
+    files = outcome.files[application]
+    before = outcome.update.record
+    known = []
+    if before.promotion and application in before.promotion.applications:
+        known.append(before.promotion.applications[application])
+    if application in before.files:
+        known.append(before.files[application].origin)
+    for origin in known:
+        if files.origin.dirty and not origin.dirty and files.has_files_of(origin):
+            commit = origin.files_commit or origin.commit
+            committed = dataclasses.replace(files.origin, commit=commit, dirty=False)
+            return dataclasses.replace(files, origin=committed)
+    return files
 
 
 def _note_commit(outcome: Outcome, stored: record.Record) -> None:
@@ -217,7 +281,10 @@ def _choose_origins(
         if origin := built.get(name) if is_new else stored.find_origin(name):
             if own := read.get(name):
                 origin = dataclasses.replace(
-                    origin, files=own.files, files_commit=own.commit
+                    origin,
+                    files=own.files,
+                    files_commit=own.commit,
+                    mounted=own.mounted,
                 )
             chosen[name] = origin
     return chosen

@@ -8,7 +8,7 @@ from typing import TypeVar
 
 from azure_swarm import hints
 from azure_swarm.engine_api import Service, automation, one_off_jobs
-from azure_swarm.releases import baselines, origins, versions
+from azure_swarm.releases import baselines, deployed_files, origins, versions
 
 Services = Mapping[str, versions.Version]
 """Versions by service, such as `shop_web`."""
@@ -37,6 +37,10 @@ class Release:
         default_factory=dict
     )
     """For each application, the `Origin.files` of the last update that changed no service."""
+    later_mounted: Mapping[str, Mapping[str, str]] = dataclasses.field(
+        default_factory=dict
+    )
+    """The `Origin.mounted` of the same updates."""
 
     @property
     def title(self) -> str:
@@ -52,11 +56,19 @@ class Release:
         """Return an application's commit, or the project's commit if it was not recorded."""
         return self.applications.get(application, self.origin)
 
+    def list_file_sets(self, application: str) -> list[origins.Origin]:
+        """List the sets of files with which an application of this release has been deployed."""
+        sets = [self.get_origin(application)]
+        if later := self.later_files.get(application):
+            mounted = self.later_mounted.get(application, {})
+            sets.append(origins.Origin(files=later, mounted=mounted))
+        return sets
+
     def matches_files(self, application: str, project: pathlib.Path) -> bool:
         """True if a checkout has compose files with which this release has been deployed."""
-        later = origins.Origin(files=self.later_files.get(application, {}))
-        is_later = bool(later.files) and later.matches_files(project)
-        return is_later or self.get_origin(application).matches_files(project)
+        return any(
+            one.matches_files(project) for one in self.list_file_sets(application)
+        )
 
     @property
     def images(self) -> dict[str, str]:
@@ -196,7 +208,7 @@ class Record:
     holds: dict[str, Hold] = dataclasses.field(default_factory=dict)
     promotion: Promotion | None = None
     checkout: str = ""
-    """The commit whose settings were deployed last. The images may be from another one."""
+    """The commit whose files were deployed last. The images may be from another one."""
     complete_checkout: str = ""
     """The commit of the last update that neither failed nor kept the images; 0.3.0 has none."""
     deployed_with: str = ""
@@ -210,6 +222,10 @@ class Record:
     baseline: baselines.Baseline | None = None
     released_alone: str = ""
     """The application, if `up APPLICATION` made the newest release and no update failed since."""
+    files: dict[str, deployed_files.DeployedFiles] = dataclasses.field(
+        default_factory=dict
+    )
+    """The files of each application. Version 0.4.0 drops them, so they are never outdated."""
 
     @property
     def newest(self) -> int:
@@ -272,6 +288,13 @@ class Record:
         if self.promotion.has_failed_build:
             return commands.up(BUILD=True)
         return commands.promote(self.promotion.stack, release)
+
+    def suggest_release(self, commands: hints.Hints) -> str:
+        """Return a clause on how to release a change of the checkout, such as a revert."""
+        if not self.promotion or self.promotion.has_failed_build:
+            return f"run '{self.suggest_deployment(commands)}'"
+        source = dataclasses.replace(commands, stack=self.promotion.stack, cluster="")
+        return f"release it with '{source.up()}', then run '{commands.promote(source.stack)}'"
 
     def suggest_rerun(self, commands: hints.Hints, job: Service) -> str:
         """Return the command that runs the released version of a one-off job; empty if none."""
@@ -396,11 +419,21 @@ class Record:
         if not release or select(self.holds, application):
             return
         files = dict(release.later_files)
-        if checkout.files != release.get_origin(application).files:
+        mounted = dict(release.later_mounted)
+        origin = release.get_origin(application)
+        if (checkout.files, checkout.mounted) != (origin.files, origin.mounted):
             files[application] = checkout.files
+            mounted[application] = checkout.mounted
         held = [name for name in release.held if get_application(name) != application]
-        confirmed = dataclasses.replace(release, held=held, later_files=files)
+        confirmed = dataclasses.replace(
+            release, held=held, later_files=files, later_mounted=mounted
+        )
         self.releases[self.releases.index(release)] = confirmed
+
+    def mark_files(self, application: str, *, is_mixed: bool) -> None:
+        """Record whether some services of an application have other files than the stored ones."""
+        files = self.files.get(application, deployed_files.DeployedFiles())
+        self.files[application] = dataclasses.replace(files, is_mixed=is_mixed)
 
     def _forget_failure(self, application: str) -> None:
         """Clear an application's failed update, and any rollback that only undid that update."""

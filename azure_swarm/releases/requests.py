@@ -10,8 +10,11 @@ import os
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from azure_swarm import hints
 from azure_swarm.releases import record, storage
 
+USE_CHECKOUT = "AZURE_SWARM_USE_CHECKOUT"
+"""With the value 1, this variable gives plain `pulumi up` the option `--use-checkout`."""
 _VARIABLE = "AZURE_SWARM_REQUEST"
 
 
@@ -32,6 +35,8 @@ class Request:
     """The decrypted outputs that give `promotion` access to the other registry."""
     application: str = ""
     """The only application to deploy; empty to deploy the whole stack."""
+    use_checkout: bool = False
+    """Deploy the checkout's files, even if the update releases no code."""
 
     def covers(self, swarm: str) -> bool:
         """True if these options apply to the `SwarmCluster` with the given name."""
@@ -41,6 +46,16 @@ class Request:
         """True if this deployment is limited to another application, or to another cluster's."""
         is_chosen = application == self.application and self.covers(swarm)
         return bool(self.application) and not is_chosen
+
+    def make_command(self, commands: hints.Hints) -> str:
+        """Return the `up` command that makes this request, apart from a promotion."""
+        return commands.up(
+            APPLICATION=self.application,
+            KEEP_IMAGES=self.keep_images,
+            PULL=self.pull,
+            BUILD=self.build,
+            USE_CHECKOUT=self.use_checkout,
+        )
 
     @contextlib.contextmanager
     def publish(self) -> Iterator[None]:
@@ -57,4 +72,6 @@ def read() -> Request:
     fields = json.loads(os.environ.get(_VARIABLE) or "{}")
     if fields.get("promotion"):
         fields["promotion"] = storage.make_promotion(fields["promotion"])
+    if os.environ.get(USE_CHECKOUT) == "1":
+        fields["use_checkout"] = True
     return Request(**fields)

@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
 import azure_swarm
-from azure_swarm.releases import baselines, origins, record, versions
+from azure_swarm.releases import baselines, deployed_files, origins, record, versions
 
 TYPE = "azure-swarm:components:ReleaseRecord"
 FORMAT = 4
@@ -106,6 +106,9 @@ def decode(outputs: Mapping[str, Any]) -> record.Record:
         data["promotion"] = make_promotion(data["promotion"])
     if data.get("baseline"):
         data["baseline"] = make(baselines.Baseline, data["baseline"])
+    for name, files in data.get("files", {}).items():
+        files["origin"] = make(origins.Origin, files["origin"])
+        data["files"][name] = make(deployed_files.DeployedFiles, files)
     return make(record.Record, data)
 
 

@@ -36,6 +36,12 @@ class Update:
         return bool(self.record.promotion and not self.request.promotion)
 
     @property
+    def releases_nothing(self) -> bool:
+        """True if neither the checkout's code is requested, nor its files with `--use-checkout`."""
+        keeps_code = self.request.keep_images or self.was_promoted
+        return keeps_code and not self.request.use_checkout
+
+    @property
     def builds_checkout(self) -> bool:
         """True if every build that a service requests is a build of this checkout."""
         return not (self.copies_images or self.record.promotion)

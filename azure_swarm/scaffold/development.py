@@ -3,8 +3,7 @@
 import re
 from collections.abc import Iterator
 
-from azure_swarm import compose
-from azure_swarm.components.swarm.variables import untracked_files
+from azure_swarm import compose, lookups
 from azure_swarm.compose import debug_settings, dockerfiles
 from azure_swarm.scaffold import images, kinds
 
@@ -67,7 +66,7 @@ def _list_variables(
         values.setdefault("RAILS_ENV", "development")
     for use in project.env_uses:
         # The remedy for an untracked file is another value in the stack, so `review` warns.
-        if use.service in ("", name) and not untracked_files.is_tracked(use.file):
+        if use.service in ("", name) and not lookups.is_tracked(use.file):
             values |= dict.fromkeys(use.list_supplied(), "")
 
     yield from debug_settings.choose_replacements(values)

@@ -13,7 +13,7 @@ import sys
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from azure_swarm import compose, hints, stacks, testing
+from azure_swarm import compose, hints, lookups, stacks, testing
 from azure_swarm.arm import costs, sizes
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.components.swarm.variables import untracked_files
@@ -151,7 +151,7 @@ class MissingValues:
             file: command
             for file, command in files.items()
             if file not in self._stored and str(file) not in replaced
-            if not untracked_files.is_tracked(file)
+            if not lookups.is_tracked(file)
         }
 
     def _is_set(self, setting: str, name: str) -> bool:

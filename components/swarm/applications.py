@@ -11,7 +11,16 @@ from azure_swarm import compose, defaults, sites
 from azure_swarm.arm import images
 from azure_swarm.components import inputs, options, stack_hints, validators
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import compose_stack, volume_disk, workloads
+from azure_swarm.components.swarm import (
+    compose_stack,
+    volume_disk,
+    workloads,
+)
+from azure_swarm.components.swarm.loading import (
+    application_files,
+    loader,
+    moved_settings,
+)
 from azure_swarm.components.swarm.services import (
     log_retention,
     rollout_speed,
@@ -21,14 +30,12 @@ from azure_swarm.components.swarm.services import (
 )
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.components.swarm.variables import (
-    env_values,
-    secret_values,
     untracked_files,
 )
 from azure_swarm.components.swarm.volumes import disk_volumes, image_volumes
 from azure_swarm.compose import env_sources, stand_ins
 from azure_swarm.engine_api import Service, routing
-from azure_swarm.releases import updates, versions
+from azure_swarm.releases import deployed_files, updates, versions
 
 _LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
 
@@ -51,6 +58,12 @@ class Applications:
     """The proxy routes from the services' Traefik labels, or None if `sites` is off."""
     missing_disk: str = ""
     """Advice on how to enable a data disk, or empty if the cluster can already have one."""
+    sources: Mapping[str, deployed_files.DeployedFiles] = dataclasses.field(
+        default_factory=dict
+    )
+    """The files that each application was read from."""
+    guards: Sequence[moved_settings.Guard] = ()
+    """One for each application that keeps its deployed files, although the checkout differs."""
 
     def check_fit(self, network: options.NetworkOptions) -> None:
         """Refuse services that can never run on these hosts, and warn of risks."""
@@ -98,37 +111,33 @@ def read(
     plan: Sequence[plans.HostPlan],
     hosts: options.HostOptions,
     update: updates.Update,
+    settings: loader.Settings,
     *,
-    allow_outside: bool,
-    variables: secret_values.Variables | None = None,
-    secrets: Mapping[str, pulumi.Input[str]] | None = None,
     site_options: built_in.SiteOptions,
     disk_name: str = "volumes",
-    env_files: Mapping[str, str] | None = None,
     defaults_version: int = defaults.OLDEST,
     registries: image_volumes.Access | None = None,
 ) -> Applications:
     """Read each application's compose file and convert it to specs for the planned hosts."""
-    stored = env_sources.StoredFiles(env_files)
     rules = defaults.Defaults(defaults_version)
     is_alone = bool(update.request.application)
+    files = {
+        name: application_files.ApplicationFiles(
+            name,
+            [path] if isinstance(path, str) else path,
+            update,
+            rules,
+            settings.env_files,
+        )
+        for name, path in paths.items()
+    }
 
     def read_with(invented: Mapping[str, str]) -> Applications:
-        environment = secret_values.make_environment({**invented, **(variables or {})})
-        projects = []
-        for name, path in paths.items():
-            project = compose_stack.load_project(
-                name,
-                [path] if isinstance(path, str) else path,
-                environment,
-                allow_outside=allow_outside,
-                secrets=secrets,
-                stored=stored,
-            )
-            env_values.apply_variables(project, rules)
-            env_values.report_unread(project)
-            projects.append(project)
-
+        given = dataclasses.replace(
+            settings, variables={**invented, **settings.variables}
+        )
+        loaded = loader.Loader(files, given, rules)
+        projects = loaded.projects
         routes = _make_routes(projects, site_options, is_alone=is_alone)
         applications = _convert(
             projects, plan, hosts, routes, site_options, disk_name, registries
@@ -144,17 +153,18 @@ def read(
         if stack_hints.is_deploying_to_azure():
             for warning in untracked_files.check(projects, rules):
                 pulumi.warn(warning)
-        if is_alone:
-            # The applications that were not read may use the other secrets and variables.
-            return applications
-        _warn_of_unused(secrets or {}, projects)
-        # An encrypted env file may use any variable.
-        if not stored.is_encrypted:
-            for name in sorted(environment.keys() - environment.used):
-                pulumi.warn(f"variables.{name} has no effect: no compose file uses it.")
-        return applications
+        for guard in loaded.guards:
+            guard.refuse_lost_variables(
+                update.record.files[guard.application].variables
+            )
+        # The applications that were not read may use the other settings.
+        if not is_alone:
+            loaded.report_unused()
+        return dataclasses.replace(
+            applications, sources=loaded.describe_files(own), guards=loaded.guards
+        )
 
-    if not stored.is_encrypted:
+    if not env_sources.StoredFiles(settings.env_files).is_encrypted:
         return read_with({})
     pulumi.warn(stand_ins.WARNING)
     return stand_ins.supply(read_with)
@@ -237,19 +247,6 @@ def _make_routes(
             f"{error} Only this application's labels were read. If they refer to another "
             f"application, deploy all of them with '{stack_hints.make().make('up')}'."
         ) from error
-
-
-def _warn_of_unused(
-    secrets: Mapping[str, pulumi.Input[str]],
-    projects: Sequence[compose.Project],
-) -> None:
-    used = {name for project in projects for name in project.outputs}
-    for name in sorted(secrets):
-        if f"secrets.{name}" not in used:
-            pulumi.warn(
-                f"secrets.{name} has no effect: no compose file declares such a secret "
-                f"of its own. If it is a variable, set variables.{name} instead."
-            )
 
 
 def refuse_tags(models: Mapping[str, compose.StackSpec]) -> None:

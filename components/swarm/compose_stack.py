@@ -10,7 +10,7 @@ from typing import Annotated, Any, NotRequired, TypedDict
 
 import pulumi
 
-from azure_swarm import compose, failures
+from azure_swarm import compose, failures, wording
 from azure_swarm.components import inputs, last_update, notes, validators
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import notices, password_check, swarm_cluster
@@ -135,6 +135,7 @@ def read_compose_files(
     secrets: Mapping[str, pulumi.Input[str]] | None = None,
     env_files: Mapping[str, str] | None = None,
     provider: pulumi.ProviderResource | None = None,
+    replicas: Mapping[str, int] | None = None,
 ) -> ComposeFiles:
     """Read compose files and merge them as `docker stack deploy -c` does.
 
@@ -143,7 +144,8 @@ def read_compose_files(
     output. Paths are relative to the first file's folder, and must stay inside it unless
     `allow_outside` is set. Values in `secrets` replace the secrets' files. `env_files` is
     the `envFiles` setting, which `azure-swarm env` writes. `provider` replaces the default
-    swarm provider, which inspects the images.
+    swarm provider, which inspects the images. `replicas` overrides the replicas of services,
+    such as `{"web": 4}`.
 
     If `engine`, the hosts' major Docker version, is given, keys that this version would
     ignore are dropped with a warning. An invalid file raises a `ComponentError` that names
@@ -156,6 +158,8 @@ def read_compose_files(
         for path, value in (env_files or {}).items():
             expected = env_sources.check_value(value)
             checks.require(f"env_files[{path!r}]", inputs.Hidden(), expected)
+        for key, number in (replicas or {}).items():
+            checks.require(f"replicas[{key!r}]", number, validators.at_least(0)(number))
     variables = secret_values.make_environment(environment or {})
     project = load_project(
         name,
@@ -164,7 +168,10 @@ def read_compose_files(
         allow_outside=allow_outside,
         secrets=secrets,
         stored=env_sources.StoredFiles(env_files),
+        replicas=replicas,
     )
+    if unknown := explain_unknown_replicas(replicas or {}, [project]):
+        raise inputs.ComponentError(f"ComposeStack '{name}': {unknown}")
     project.has_cronjob = True
     access = image_volumes.Access(provider=provider, pull=requests.read().pull)
     read = convert_project(project, engine, access)
@@ -180,6 +187,7 @@ def load_project(
     allow_outside: bool,
     secrets: Mapping[str, pulumi.Input[str]] | None = None,
     stored: env_sources.StoredFiles | None = None,
+    replicas: Mapping[str, int] | None = None,
 ) -> compose.Project:
     """Load and merge compose files into a project, which may be edited before conversion.
 
@@ -189,10 +197,11 @@ def load_project(
         return compose.load(
             [pathlib.Path(file) for file in files],
             name,
-            environment=environment or {},
+            environment={} if environment is None else environment,
             allow_outside=allow_outside,
             secrets=secrets,
             stored=stored,
+            replicas=replicas,
         )
     except compose.ComposeError as error:
         message = f"ComposeStack '{name}': {error}"
@@ -200,6 +209,21 @@ def load_project(
             case ("env_file", path):
                 message += f" {env_values.advise_on_missing(pathlib.Path(path))}"
         raise inputs.ComponentError(message) from error
+
+
+def explain_unknown_replicas(
+    replicas: Mapping[str, int], projects: Sequence[compose.Project]
+) -> str:
+    """Return an error if a key of `replicas` names no service of these projects; else nothing."""
+    services = [(one.stack, key) for one in projects for key in one.services]
+    full_names = sorted({f"{stack}_{key}" for stack, key in services})
+    unknown = replicas.keys() - {*full_names, *(key for _, key in services)}
+    if not unknown:
+        return ""
+    return (
+        f"Each key of {wording.spell('the setting replicas')} must name a service "
+        f"({', '.join(full_names)}); got '{min(unknown)}'. Correct or remove that key."
+    )
 
 
 def convert_project(

@@ -122,7 +122,7 @@ def test_a_state_is_restored_that_is_older_than_a_host(scenarios):
 # The following tests keep the third worker, to save the time of its leaving.
 def test_a_lost_jump_host_is_replaced(scenarios):
     def replace():
-        for command in manual.list_step_commands("The jump host is lost", 1, 3):
+        for command in manual.list_step_commands("The jump host is lost", 2):
             runbooks.run(env, command)
 
     scenarios.settle(workers=3)

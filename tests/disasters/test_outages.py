@@ -265,7 +265,7 @@ def test_the_storage_host_is_deleted_together_with_the_jump_host(prod):
         mishaps.delete_machine(prod.hosts, "net-jump")
         mishaps.delete_machine(prod.hosts, test_disasters.get_host(host))
         prod.wait_for_alert("HostDown", host=host)
-        for command in manual.list_step_commands("The jump host is lost", 1, 3):
+        for command in manual.list_step_commands("The jump host is lost", 2):
             prod.run(shlex.join([*shlex.split(command), *PROD]))
 
 

@@ -215,12 +215,18 @@ def test_a_person_logs_in_until_they_are_removed(plain, personal_key):
     before = logins.list_opened(export, plain.state, own_key=personal_key)
 
     plain.clear("operators")
-    plain.make("up", "KEEP_IMAGES=1")
+    write_settings(plain, replicas={"back": 3})
+    plain.edit(
+        "examples/plain/compose.yaml", lambda text: text.replace("new: ''", "draft: ''")
+    )
+    output = plain.make("up", "KEEP_IMAGES=1")
 
     assert before == logins.MACHINES
     assert logins.list_opened(export, plain.state, own_key=personal_key) == []
-    # The draft of the previous test is still not released.
-    assert list_tasks(plain) == tasks
+    # The drafts of this test and of the previous test are not released.
+    assert list_tasks(plain) > tasks
+    assert (len(plain.tasks("plain_front")), len(plain.tasks("plain_back"))) == (2, 3)
+    assert "The edits of examples/plain/compose.yaml wait" in output
 
 
 def test_only_the_new_key_logs_in_after_a_rotation(plain):

@@ -37,6 +37,7 @@ def test_each_cluster_setting_is_applied_or_belongs_to_the_infrastructure():
     excluded = {
         "public_ports",
         "registry_authorities",
+        "replicas",
         "storage_disk_gib",
         "storage_source",
     }

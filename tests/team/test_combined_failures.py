@@ -21,7 +21,7 @@ def hosts(fast_lab, monkeypatch):
 def _lose_swarm(hosts, checkout):
     hosts.delete("manager-0")
     runbook = runbooks.Runbook("All managers are lost", checkout)
-    runbook.skip(3)
+    runbook.skip(2)
     return runbook
 
 
@@ -57,7 +57,7 @@ def test_a_new_swarm_does_not_release_the_code_that_an_update_left_out(fast_lab,
     released = team.ada.git("rev-parse", "HEAD")
     team.edit("web", environment={"DB_HOST": "moved"})
     team.commit("unreleased")
-    team.ada.must(f"{UP} --keep-images")
+    team.ada.must(f"{UP} --keep-images --use-checkout")
     assert f"last complete commit is {released[:10]}" in team.ada.must("releases").text
 
     _lose_swarm(hosts(), team.ada).finish()
@@ -83,7 +83,7 @@ def test_a_new_swarm_has_neither_the_failed_code_nor_an_older_migration(
     running = fast_lab.running()
     team.migrations.clear()
 
-    _lose_swarm(hosts(), team.ada).follow(through=4)
+    _lose_swarm(hosts(), team.ada).follow(through=3)
 
     assert fast_lab.running() | {"migrate": "v2"} == running
     assert team.migrations == ([] if failing == "migrate" else ["v2"])
@@ -134,8 +134,8 @@ def test_a_repair_waits_for_a_new_jump_host_to_find_the_running_images(
     failures.jump_boot_seconds = swarm_client.ACCESS_SECONDS - 1
 
     runbook = runbooks.Runbook("The jump host is lost", team.ada)
-    runbook.skip(2)
-    runbook.follow(through=3)
+    runbook.skip(1)
+    runbook.follow(through=2)
 
     assert _observe(team) == before
 
@@ -165,7 +165,7 @@ def test_a_repair_waits_for_a_new_jump_host_to_read_the_routes(fast_lab, hosts):
     failures.jump_boot_seconds = 120
 
     runbook = runbooks.Runbook("The jump host is lost", ada)
-    runbook.skip(2)
+    runbook.skip(1)
     runbook.finish()
 
 
@@ -210,7 +210,7 @@ def test_a_repair_reports_a_lock_that_a_booting_jump_host_has_hidden(fast_lab, h
 def test_a_new_swarm_gets_the_proxies_again(fast_lab, hosts):
     ada = test_routes.start(fast_lab)
 
-    _lose_swarm(hosts(), ada).follow(through=4)
+    _lose_swarm(hosts(), ada).follow(through=3)
 
     assert fast_lab.tasks("sites_proxy")
 
@@ -323,7 +323,7 @@ def test_a_new_swarm_keeps_the_database_image_of_an_unrecorded_update(fast_lab, 
     )
     assert story.ada.pulumi("up -s dev --yes --skip-preview").code
 
-    _lose_swarm(hosts(), story.ada).follow(through=4)
+    _lose_swarm(hosts(), story.ada).follow(through=3)
 
     assert fast_lab.running() == {"db": "mysql:8.4=first", "web": "box:1=first"}
 
@@ -336,9 +336,10 @@ def test_a_new_swarm_does_not_get_the_command_that_made_a_service_fail(fast_lab,
     team.commit("v2")
     fast_lab.fails = lambda container: container.get("Args") == ["typo"]
     assert team.ada.run(UP).code
-    assert "belong to the failed update" in team.ada.must("preview --keep-images").text
+    preview = team.ada.must("preview --keep-images --use-checkout")
+    assert "belong to the failed update" in preview.text
 
-    _lose_swarm(hosts(), team.ada).follow(through=4)
+    _lose_swarm(hosts(), team.ada).follow(through=3)
 
     assert fast_lab.tasks("notes_web")
 

@@ -26,7 +26,7 @@ def test_code_and_migration_reach_prod_only_together(ada):
     bob.git("reset", "--hard", "HEAD~")
 
     stale = bob.run(PROMOTE)
-    unpromoted = ada.run("up --keep-images -s prod --yes")
+    unpromoted = ada.run("up --keep-images --use-checkout -s prod --yes")
 
     assert "This checkout does not contain commit" in stale.text
     assert "has no image in the promoted release 1" in " ".join(unpromoted.text.split())
@@ -46,7 +46,7 @@ def test_code_and_migration_reach_prod_only_together(ada):
 def test_images_from_does_not_add_to_a_promotion(ada):
     ada.set("prod", imagesFrom="test")
 
-    assert ada.run("up -s prod --yes").code
+    assert ada.run("up -s prod --use-checkout --yes").code
 
     assert ada.lab.running("prod") == {"web": "v1"}
 
@@ -71,7 +71,7 @@ def test_a_shallow_clone_is_warned_only_if_its_compose_files_differ(ada):
     assert "Git cannot tell" not in ada.must(PROMOTE).text
 
     ada.compose({"web": WEB | {"command": ["new"]}, "migrate": notes.JOB})
-    assert "Git cannot tell" in ada.must(PROMOTE).text
+    assert "Git cannot tell" in ada.must(f"{PROMOTE} --use-checkout").text
 
 
 def test_an_approved_release_is_promoted_after_test_has_renamed_a_service(fast_lab):

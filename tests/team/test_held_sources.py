@@ -30,10 +30,10 @@ def test_a_held_migration_does_not_run_until_the_fix(request, engine):
     team = roll_back(request.getfixturevalue(engine))
     team.edit("migrate", environment={"TOKEN": "second"})
 
-    result = team.ada.must("up --keep-images --yes")
+    result = team.ada.must("up --keep-images --use-checkout --yes")
     assert team.ada.pulumi(notes.PLAIN_UP).code == 0
 
-    assert "'notes_migrate' is rolled back, and does not run" in result.text
+    assert "Job 'notes_migrate' does not run" in " ".join(result.text.split())
     assert (team.migrations, team.serving()) == ([], {"v1"})
     assert notes.list_numbers(team.ada) == [2, "1 runs"]
     # Older versions reject any other field in the swarm's copy of these rows.
@@ -211,7 +211,7 @@ def test_a_rolled_back_variable_does_not_return_with_a_promotion(fast_lab):
     team.edit("web", environment={"MODE": "typo"})
     team.release("v1", stack="test")
     team.ada.must("rollback -s test --yes")
-    team.follow(team.ada.run(PROMOTE), "rollback")
+    team.follow(team.ada.run(f"{PROMOTE} --use-checkout"), "rollback")
     team.promote("v1")
     team.ada.must("rollback -s prod --yes")
     team.edit("worker", deploy=FAST | {"replicas": 2})
@@ -234,7 +234,7 @@ def test_a_variable_that_cannot_return_does_not_block_a_promotion(fast_lab, prot
         bob.pull(team.ada)
         bob.must("rollback -s prod --yes")
 
-    bob.must(PROMOTE)
+    bob.must(f"{PROMOTE} --use-checkout")
 
     assert "MODE=typo" not in Service(fast_lab.specs("prod")["notes_web"]).environment
 
@@ -256,7 +256,7 @@ def test_a_worker_that_the_user_stopped_starts_again_after_the_rollback(fast_lab
     team.edit("worker", restart="on-failure", deploy=FAST | {"replicas": 0})
     team.release("v1", "v2")
     team.ada.must("rollback --yes")
-    team.edit("worker", deploy=FAST | {"replicas": 2})
+    team.ada.set("dev", replicas={"worker": 2})
 
     team.ada.must("up --keep-images --yes")
 
@@ -370,13 +370,14 @@ def test_a_rollback_in_test_keeps_its_migration_from_prod(fast_lab):
     team.ada.must("up -s test --yes")
     team.migrations.clear()
 
-    refused = team.ada.run(f"{PROMOTE} --release 2")
+    refused = team.ada.run(f"{PROMOTE} --release 2 --use-checkout")
     team.ada.must(PROMOTE)
 
     assert "a version that stack test has rolled back" in refused.text
     assert team.migrations == ["v1"]
     team.follow(refused, "rollback")
-    assert team.ada.must(f"{PROMOTE} --release 2 --json").json["release"] == 2
+    plan = team.ada.must(f"{PROMOTE} --release 2 --use-checkout --json").json
+    assert plan["release"] == 2
 
 
 @pytest.mark.parametrize(
@@ -392,12 +393,12 @@ def test_a_reverted_variable_does_not_bring_back_promoted_code(fast_lab, code, i
     team.edit("web", environment={})
     team.migrations.clear()
 
-    result = team.ada.must("up -s prod --yes")
+    result = team.ada.must("up -s prod --use-checkout --yes")
 
     assert team.serving("prod") == {"v1"}
     assert "v2" not in team.migrations
     assert ("stays rolled back" in result.text) == is_held
-    team.ada.must(PROMOTE)
+    team.ada.must(f"{PROMOTE} --use-checkout")
     assert team.serving("prod") == {code}
 
 
@@ -433,7 +434,7 @@ def test_no_rollback_is_suggested_if_it_would_change_nothing(fast_lab):
     team.edit("migrate", depends_on=["db"], labels={"changed": "yes"})
     team.fail_migration("v1")
 
-    result = team.ada.run("up --keep-images --yes")
+    result = team.ada.run("up --keep-images --use-checkout --yes")
 
     assert "except for notes_db" in result.text
     assert "rollback" not in result.text

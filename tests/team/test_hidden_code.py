@@ -142,7 +142,7 @@ def test_the_label_alone_is_reported_and_can_be_undone(fast_lab):
     assert "no longer has the files of volume 'notes_web.app'" in ada.must(UP).text
 
     _mount(ada, "/app")
-    ada.must(f"{UP} --keep-images")
+    ada.must(f"{UP} --keep-images --use-checkout")
     _mount(ada, "media:/app/media", deploy=_EPHEMERAL)
     ada.must(UP)
     assert volumes.read("notes_web", "/app/media")[:1] == uploads
@@ -182,10 +182,11 @@ def test_a_promotion_is_judged_by_its_image_and_not_by_the_checkout(fast_lab):
     ada.must(f"{UP} -s prod")
 
     _change(ada, "v1")
-    _refuse(fast_lab, ada.run, _PROMOTE, "prod")
+    promote = f"{_PROMOTE} --use-checkout"
+    _refuse(fast_lab, ada.run, promote, "prod")
 
     _mount(ada, deploy=_EPHEMERAL)
-    ada.must(_PROMOTE)
+    ada.must(promote)
     assert fast_lab.running("prod")["web"] == "v2"
 
 

@@ -110,8 +110,8 @@ def test_a_new_swarm_on_the_same_disk_uses_the_same_name(fast_lab, monkeypatch):
 
     outages.Outages(fast_lab, monkeypatch).delete("manager-0")
     runbook = runbooks.Runbook("All managers are lost", story.ada)
-    runbook.skip(3)
-    runbook.follow(through=4)
+    runbook.skip(2)
+    runbook.follow(through=3)
 
     assert read_hostname(fast_lab) == name
 

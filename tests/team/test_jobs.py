@@ -16,6 +16,7 @@ from tests.team.one_source import Team
 PLAIN_UP = "up -s dev --yes --skip-preview"
 CANCEL = "cancel -s dev --yes"
 KEEP_IMAGES = "up --keep-images --yes"
+WITH_EDITS = f"{KEEP_IMAGES} --use-checkout"
 
 
 def long(*values):
@@ -304,7 +305,7 @@ def test_a_new_service_keeps_the_image_of_the_build_that_it_shares(fast_lab):
     team.commit("v2")
     assert team.ada.run("up --yes").code
 
-    team.ada.must(KEEP_IMAGES)
+    team.ada.must(WITH_EDITS)
 
     assert fast_lab.running()["mailer"] == "v1"
 
@@ -374,9 +375,9 @@ def test_a_new_pulled_service_does_not_start_without_its_failed_job(fast_lab):
     team.commit("v2")
     assert team.ada.run("up --yes").code
 
-    assert "would start without the job" in team.ada.run(KEEP_IMAGES).text
+    assert "would start without the job" in team.ada.run(WITH_EDITS).text
 
     assert "notes_mailer" not in fast_lab.specs()
     del team.services["mailer"]
     team.edit("cache", image="redis:8", deploy=FAST)
-    team.ada.must(KEEP_IMAGES)
+    team.ada.must(WITH_EDITS)

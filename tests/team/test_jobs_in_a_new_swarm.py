@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.team import one_source, outages, runbooks, test_jobs
+from tests.team import ahead, one_source, outages, runbooks, test_jobs
 from tests.team.data_story import UP
 from tests.team.lab import WEB
 from tests.team.migrations import (
@@ -25,8 +25,14 @@ def hosts(fast_lab, monkeypatch):
 def _lose_swarm(hosts, checkout):
     hosts.delete("manager-0")
     runbook = runbooks.Runbook("All managers are lost", checkout)
-    runbook.skip(3)
+    runbook.skip(2)
     return runbook
+
+
+def _choose_checkout(runbook, checkout):
+    """Follow the refusal of a runbook's update after a partial failure."""
+    runbook.fail_at(3)
+    ahead.use_checkout(checkout, runbook.result)
 
 
 def _take_step(team, step):
@@ -45,7 +51,7 @@ def _take_step(team, step):
         case "repair":
             team.ada.must(test_jobs.KEEP_IMAGES)
         case "failed repair":
-            fail_database(team, test_jobs.KEEP_IMAGES)
+            fail_database(team, test_jobs.WITH_EDITS)
         case "failed build":
             team.commit("typo")
             assert team.ada.run(UP).code
@@ -97,7 +103,7 @@ def test_a_migration_runs_unless_a_newer_migration_may_have_run(
     team.migrations.clear()
 
     runbook = _lose_swarm(hosts(), team.ada)
-    runbook.follow(through=4)
+    runbook.follow(through=3)
 
     assert team.migrations == migrations
     assert (WARNING in runbook.result.text) == (not migrations)
@@ -114,7 +120,7 @@ def test_plain_pulumi_does_not_hide_a_killed_migration_on_a_dead_manager(
     assert team.ada.pulumi(test_jobs.PLAIN_UP).code
     team.migrations.clear()
 
-    _lose_swarm(failures, team.ada).follow(through=4)
+    _lose_swarm(failures, team.ada).follow(through=3)
 
     assert team.migrations == []
 
@@ -132,9 +138,9 @@ def test_the_advised_command_runs_a_skipped_job(fast_lab, hosts, is_needed):
         is_needed and container.get("Args") == ["work"] and not team.migrations
     )
     if is_needed:
-        runbook.fail_at(4)
+        runbook.fail_at(3)
     else:
-        runbook.follow(through=4)
+        runbook.follow(through=3)
     repeated = team.ada.run(test_jobs.KEEP_IMAGES)
     advice = rf"{WARNING}.* run 'azure-swarm (.*)'"
     command = re.search(advice, runbook.result.text)[1]
@@ -162,7 +168,7 @@ def test_the_warning_is_true_for_a_job_whose_replicas_cannot_change(
     team.migrations.clear()
 
     runbook = _lose_swarm(hosts(), team.ada)
-    runbook.follow(through=4)
+    runbook.follow(through=3)
 
     assert team.migrations == migrations
     assert WARNING not in runbook.result.text
@@ -191,7 +197,7 @@ def test_an_unchanged_pulled_job_runs_after_an_update_has_skipped_it(fast_lab, h
     fail_database(team, UP)
     team.migrations.clear()
 
-    _lose_swarm(hosts(), team.ada).follow(through=4)
+    _lose_swarm(hosts(), team.ada).follow(through=3)
 
     assert len(team.migrations) == 1
 
@@ -208,7 +214,7 @@ def test_an_older_mounted_migration_does_not_run(fast_lab, hosts, is_plain):
     assert (ada.pulumi(test_jobs.PLAIN_UP) if is_plain else ada.run(UP)).code
     runs.clear()
 
-    _lose_swarm(hosts(), ada).follow(through=4)
+    _lose_swarm(hosts(), ada).follow(through=3)
 
     assert runs == []
 
@@ -222,7 +228,7 @@ def test_a_failed_repair_keeps_the_record_of_a_killed_migration(fast_lab, hosts)
     assert team.ada.run(test_jobs.KEEP_IMAGES).code
     team.migrations.clear()
 
-    _lose_swarm(failures, team.ada).follow(through=4)
+    _lose_swarm(failures, team.ada).follow(through=3)
 
     assert team.migrations == []
 
@@ -240,7 +246,7 @@ def test_a_migration_with_an_older_secret_value_does_not_run(fast_lab, hosts):
     assert ada.run(UP).code
     runs.clear()
 
-    _lose_swarm(hosts(), ada).follow(through=4)
+    _lose_swarm(hosts(), ada).follow(through=3)
 
     assert runs == []
 
@@ -256,7 +262,7 @@ def test_an_older_image_of_a_moved_tag_does_not_run(fast_lab, hosts, is_plain):
     assert (ada.pulumi(test_jobs.PLAIN_UP) if is_plain else ada.run(UP)).code
     team.migrations.clear()
 
-    _lose_swarm(hosts(), ada).follow(through=4)
+    _lose_swarm(hosts(), ada).follow(through=3)
 
     assert team.migrations == []
 
@@ -268,7 +274,7 @@ def test_an_older_script_does_not_run_after_a_newer_script_has_succeeded(
     ada = stop_at_web(fast_lab, edit_schema, is_killed)
     runs = one_source.watch_migrations(fast_lab)
 
-    _lose_swarm(hosts(), ada).follow(through=4)
+    _lose_swarm(hosts(), ada).follow(through=3)
     ada.must(test_jobs.KEEP_IMAGES)
 
     assert runs == []
@@ -291,11 +297,11 @@ def test_the_second_script_does_not_run_after_the_third(fast_lab, hosts, is_lost
     assert ada.run(UP).code
     runs = one_source.watch_migrations(fast_lab)
 
+    ada.git("checkout", "HEAD~")
     if is_lost:
-        _lose_swarm(hosts(), ada).follow(through=4)
+        _choose_checkout(_lose_swarm(hosts(), ada), ada)
     else:
-        ada.git("checkout", "HEAD~")
-        ada.must(test_jobs.KEEP_IMAGES)
+        ada.must(test_jobs.WITH_EDITS)
 
     assert runs == []
 
@@ -314,7 +320,7 @@ def test_an_older_command_with_a_secret_does_not_run(fast_lab, hosts):
     assert ada.run(UP).code
     runs = one_source.watch_migrations(fast_lab)
 
-    _lose_swarm(hosts(), ada).follow(through=4)
+    _lose_swarm(hosts(), ada).follow(through=3)
 
     assert runs == []
 
@@ -327,7 +333,7 @@ def test_a_newer_script_runs_if_its_commit_is_checked_out(fast_lab, hosts):
     ada = stop_at_web(fast_lab, edit, is_killed=False)
     runs = one_source.watch_migrations(fast_lab)
 
-    _lose_swarm(hosts(), ada).follow(through=4)
+    _choose_checkout(_lose_swarm(hosts(), ada), ada)
 
     assert len(runs) == 1
 
@@ -342,7 +348,7 @@ def test_a_variable_of_a_killed_update_is_not_mixed_with_older_services(
     ada = stop_at_web(fast_lab, edit, is_killed=True)
     fast_lab.fails = lambda container: "CACHE=redis://cache" in container.get("Env", ())
 
-    _lose_swarm(hosts(), ada).follow(through=4)
+    _lose_swarm(hosts(), ada).follow(through=3)
 
     assert fast_lab.tasks("notes_api")
 
@@ -361,6 +367,6 @@ def test_a_rollback_keeps_the_record_of_a_killed_migration(fast_lab, hosts):
     team.ada.must("rollback --lift --yes")
     team.migrations.clear()
 
-    _lose_swarm(hosts(), team.ada).follow(through=4)
+    _lose_swarm(hosts(), team.ada).follow(through=3)
 
     assert team.migrations == []

@@ -58,7 +58,7 @@ def test_a_repair_runs_a_job_whose_edit_undoes_nothing(fast_lab, edit):
     ada.compose(services)
     runs = one_source.watch_migrations(fast_lab)
 
-    ada.must(test_jobs.KEEP_IMAGES)
+    ada.must(test_jobs.WITH_EDITS)
 
     assert len(runs) == 1
 
@@ -74,7 +74,7 @@ def test_a_repair_runs_the_fix_of_a_failed_job(fast_lab, is_plain):
     team.edit("migrate", environment={"DB": "new"})
     team.migrations.clear()
 
-    ada.must(test_jobs.KEEP_IMAGES)
+    ada.must(test_jobs.WITH_EDITS)
 
     assert len(team.migrations) == 1
 
@@ -87,17 +87,17 @@ def test_a_repair_runs_a_script_that_a_failed_update_has_skipped(fast_lab, login
     team.edit("migrate", configs=["script"])
     team.release("v1")
     team.sections["configs"] = {"script": {"content": f"{login} v2"}}
-    fail_database(team, test_jobs.KEEP_IMAGES)
+    fail_database(team, test_jobs.WITH_EDITS)
     team.migrations.clear()
 
-    team.ada.must(test_jobs.KEEP_IMAGES)
+    team.ada.must(test_jobs.WITH_EDITS)
 
     assert len(team.migrations) == 1
 
 
 @pytest.mark.parametrize(
     ("command", "script"),
-    [(test_jobs.KEEP_IMAGES, "v1"), (UP, "v3"), (f"pulumi {test_jobs.PLAIN_UP}", "v3")],
+    [(test_jobs.WITH_EDITS, "v1"), (UP, "v3"), (f"pulumi {test_jobs.PLAIN_UP}", "v3")],
 )
 def test_another_failure_does_not_hide_the_script_of_a_killed_update(
     fast_lab, command, script
@@ -113,7 +113,7 @@ def test_another_failure_does_not_hide_the_script_of_a_killed_update(
     ada.compose(services)
     ada.write("schema.sql", "v1")
 
-    assert WARNING in ada.must(test_jobs.KEEP_IMAGES).text
+    assert WARNING in ada.must(test_jobs.WITH_EDITS).text
     assert runs == []
 
 
@@ -165,11 +165,11 @@ def test_a_repeated_repair_accepts_equal_values_with_a_secret(fast_lab):
     fast_lab.fails = lambda container: container.get("Args") == ["typo"]
     api = {"image": "api:1", "depends_on": _AFTER_JOB}
     compose("new", api=api | {"command": ["typo"]})
-    assert ada.run(test_jobs.KEEP_IMAGES).code
+    assert ada.run(test_jobs.WITH_EDITS).code
     compose("new", api=api)
     runs = one_source.watch_migrations(fast_lab)
 
-    assert WARNING not in ada.must(test_jobs.KEEP_IMAGES).text
+    assert WARNING not in ada.must(test_jobs.WITH_EDITS).text
     assert runs == []
 
 
@@ -255,7 +255,7 @@ def test_the_warning_of_a_kept_port_advises_the_failed_build(fast_lab):
     team.fail_migration("v2")
     assert team.ada.run(_BUILD).code
 
-    repair = team.ada.must(f"{test_jobs.KEEP_IMAGES} -s prod")
+    repair = team.ada.must(f"{test_jobs.WITH_EDITS} -s prod")
 
     assert "The port changes when 'azure-swarm up --build" in repair.text
 

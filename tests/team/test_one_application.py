@@ -310,7 +310,7 @@ def test_a_promoted_stack_keeps_its_images_and_commits(lab):
     ada.code("v3")
     ada.commit()
 
-    ada.must("up notes -s prod --yes")
+    ada.must("up notes --use-checkout -s prod --yes")
 
     assert lab.running("prod") == {"web": "v2", "blog_web": "b1"}
     assert notes.list_numbers(ada, "prod") == ["2 runs", 1]

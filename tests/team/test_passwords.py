@@ -220,7 +220,7 @@ def test_the_procedure_of_the_manual_changes_a_stored_env_file(fast_lab, postgre
     assert fast_lab.running()["web"] == "v1"
 
 
-def test_the_first_preview_of_the_manual_shows_an_unreleased_command(
+def test_the_first_preview_of_the_manual_leaves_out_an_unreleased_command(
     fast_lab, postgres
 ):
     team = _Team(fast_lab, postgres, db=_postgres(), **_make_release())
@@ -232,7 +232,8 @@ def test_the_first_preview_of_the_manual_shows_an_unreleased_command(
     team.edit(web=team.services["web"] | {"command": "only-in-v2"})
 
     preview = team.ada.must(first_preview, cloud=None).text
-    assert re.search("Restart +service notes_web: command", preview)
+    assert "Restart" not in preview
+    assert "The edits of compose.yaml wait" in preview
 
 
 def test_a_password_that_changes_only_in_the_client_is_named(fast_lab, postgres):

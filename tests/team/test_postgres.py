@@ -52,7 +52,9 @@ def test_a_promoted_image_is_not_combined_with_the_mount_of_the_next_version(fas
     story.edit(db=_build_from(story, "postgres:18") | {"volumes": [f"new:{HOME}"]})
     story.ada.must(f"{UP} -s test")
 
-    assert "PostgreSQL 17 on an anonymous volume" in story.refuse()
+    assert "PostgreSQL 17 on an anonymous volume" in story.refuse(
+        f"{UP} --use-checkout"
+    )
 
     story.ada.must(promote)
     assert fast_lab.running()["db"] == "postgres:18"

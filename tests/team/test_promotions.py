@@ -226,10 +226,10 @@ def test_the_plan_shows_a_tag_that_the_release_did_not_run(fast_lab):
     ada.must("up -s test --yes")
     ada.compose({"cache": {"image": "nginx:2"}})
 
-    plan = ada.must(f"{PROMOTE} --json").json
+    plan = ada.must(f"{PROMOTE} --use-checkout --json").json
 
     assert plan["images"]["notes_cache"]["wanted"] == "nginx:2"
-    assert "The compose files of notes have changed" in plan["warnings"][0]
+    assert "These files of notes have changed" in plan["warnings"][0]
     assert "did not run that image" in plan["warnings"][1]
 
 
@@ -282,7 +282,9 @@ def test_a_service_that_is_deployed_while_the_question_is_open_stays(ada):
     bob = ada.clone("bob")
     bob.compose({"web": WEB, "cache": {"image": "nginx:1"}})
 
-    result = ada.run(PROMOTE, answer=lambda: bob.must("up -s prod --yes") and "yes")
+    result = ada.run(
+        PROMOTE, answer=lambda: bob.must("up -s prod --use-checkout --yes") and "yes"
+    )
 
     assert "Another run has just changed" in result.last
     assert ada.lab.running("prod") == {"web": "v1", "cache": "nginx:1=first"}
@@ -303,7 +305,8 @@ def test_a_source_without_the_images_is_refused(ada):
     ada.compose({"web": WEB, "api": {**notes.API, "scale": "${COUNT:?}"}})
     ada.set("prod", variables={"COUNT": 2})
 
-    assert "stack test has no image of notes_api" in ada.run(PROMOTE).last
+    refused = ada.run(f"{PROMOTE} --use-checkout")
+    assert "stack test has no image of notes_api" in refused.last
     assert "must be one of 1, 2; got '9'" in ada.run(f"{PROMOTE} --release 9").last
     assert "a stack other than prod" in ada.run("promote --from prod -s prod").last
     assert "take its images from test" in ada.run("promote --from dev -s prod").last
@@ -319,7 +322,7 @@ def test_only_a_promotion_reads_a_stack_with_another_passphrase(ada):
     state = ada.pulumi("stack export -s prod").text
     ada.compose({"web": WEB, "api": WEB})
 
-    unpromoted = ada.run("up -s prod --yes")
+    unpromoted = ada.run("up -s prod --use-checkout --yes")
 
     assert ada.lab.running("prod") == {"web": "v2"}
     assert "swarm:index:ImageCopy" in state

@@ -164,7 +164,7 @@ def test_a_new_service_has_no_image_to_keep(ada):
     ada.code("v1", "api")
     ada.compose({"web": WEB, "api": notes.API})
 
-    result = ada.run("up --yes --keep-images")
+    result = ada.run("up --yes --keep-images --use-checkout")
 
     assert result.code
     assert "Service 'notes_api' has no running image to keep" in result.text

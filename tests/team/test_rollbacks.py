@@ -261,16 +261,14 @@ def test_a_rollback_holds_after_an_earlier_one_was_lifted(ada, number):
 
 
 @pytest.mark.long
-def test_the_advice_for_one_service_lifts_only_its_rollback(pair):
+def test_lifting_one_service_leaves_the_rollback_of_another_source(pair):
     pair.code("v2", "api")
     # Identical build contexts would be one source.
     pair.write("api/routes.py", "")
     pair.release("v2")
     pair.must("rollback --yes")
-    advice = "rollback --lift --service notes_api"
-    assert advice in pair.must("preview").text
 
-    pair.must(f"{advice} --yes")
+    pair.must("rollback --lift --service notes_api --yes")
     pair.must("up --yes")
 
     assert pair.lab.running() == {"api": "v2", "web": "v1"}

@@ -250,10 +250,10 @@ def test_a_kept_image_keeps_even_an_unrecorded_port_until_it_is_configured(
     ada.compose({"web": site("web", port=81) | {"environment": {"KEY": "a81b"}}})
     ada.commit()
 
-    ada.must("up --keep-images --yes")
+    ada.must("up --keep-images --use-checkout --yes")
     kept = proxy.request(fast_lab, f"{_URL}/a")
     ada.compose({"web": site("web", port=81) | keys})
-    ada.must("up --keep-images --yes")
+    ada.must("up --keep-images --use-checkout --yes")
 
     assert kept == ("notes_web:80", _LOGIN)
     assert proxy.request(fast_lab, f"{_URL}/a") == ("notes_web:81", _LOGIN)
@@ -304,7 +304,7 @@ def test_a_kept_image_returns_to_its_default_port_without_the_override(fast_lab,
     ada.release("v1")
     ada.compose({"web": site("web")})
 
-    ada.must("up --keep-images --yes")
+    ada.must("up --keep-images --use-checkout --yes")
 
     assert proxy.request(fast_lab, _URL)[0] == "notes_web:80"
 
@@ -406,9 +406,9 @@ def test_a_newer_checkout_does_not_expose_the_promoted_code(fast_lab, port):
     ada.must("up -s test --yes")
     commit(ada, "v3", port=81)
 
-    result = ada.must("promote --from test -s prod --yes")
+    result = ada.must("promote --from test -s prod --use-checkout --yes")
 
-    assert "The compose files of notes have changed since" in result.text
+    assert "These files of notes have changed since" in result.text
     assert fast_lab.running("prod")["web"] == "v2"
     assert proxy.request(fast_lab, f"{_URL}/a", "prod") == (f"notes_web:{port}", _LOGIN)
 
@@ -419,7 +419,7 @@ def test_a_new_port_and_less_protection_wait_for_the_promotion(fast_lab):
     commit(ada, "v2", port=81)
     ada.must("up -s test --yes")
 
-    advice = ada.must("up -s prod --yes").text
+    advice = ada.must("up -s prod --use-checkout --yes").text
     kept = proxy.request(fast_lab, f"{_URL}/a", "prod")
     ada.must("promote --from test -s prod --yes")
 
@@ -559,7 +559,7 @@ def test_a_promotion_does_not_expose_code_that_its_source_has_rolled_back(fast_l
     commit(ada, "v2", wiki="v2")
     ada.must("up -s test --yes")
 
-    ada.must(_PROMOTE)
+    ada.must(f"{_PROMOTE} --use-checkout")
 
     assert fast_lab.running("prod")["web"] == "v1"
     assert proxy.request(fast_lab, f"{_URL}/a", "prod")[1] == _LOGIN
@@ -606,7 +606,10 @@ def test_a_login_service_stays_while_kept_routes_need_it(any_lab):
     ada.code("v2")
     ada.compose({"web": site("web")})
 
-    assert "'notes_auth' cannot be removed" in ada.run("up --keep-images --yes").text
+    assert (
+        "'notes_auth' cannot be removed"
+        in ada.run("up --keep-images --use-checkout --yes").text
+    )
 
     assert any_lab.tasks("notes_auth")
     ada.must("up --yes")
@@ -620,7 +623,10 @@ def test_the_login_service_of_a_failed_release_stays_while_routes_need_it(fast_l
     assert ada.run("up --yes").code
     commit(ada, "v1")
 
-    assert "'notes_auth' cannot be removed" in ada.run("up --keep-images --yes").text
+    assert (
+        "'notes_auth' cannot be removed"
+        in ada.run("up --keep-images --use-checkout --yes").text
+    )
 
     ada.must("up --yes")
     assert proxy.request(fast_lab, _URL) == ("notes_web:80", set())
@@ -633,7 +639,7 @@ def test_one_application_keeps_the_network_that_postponed_routes_need(lab):
     ada.must("up --yes")
     networks = Service(lab.specs()["notes_auth"]).networks
     ada.compose({"web": site("web"), "auth": {"build": "auth", "deploy": FAST}})
-    ada.must("up --keep-images --yes")
+    ada.must("up --keep-images --use-checkout --yes")
 
     ada.must("up notes --yes")
 
@@ -658,7 +664,7 @@ def test_a_chain_of_promotions_does_not_expose_older_code(fast_lab):
     ada.must("up -s dev --yes")
     commit(ada, "v3")
 
-    ada.must("promote --from dev -s test --yes")
+    ada.must("promote --from dev -s test --use-checkout --yes")
     ada.must(_PROMOTE)
 
     assert proxy.request(fast_lab, f"{_URL}/a", "prod")[1] == _LOGIN

@@ -10,8 +10,8 @@ from azure_swarm.engine_api import disk
 from azure_swarm.sandbox import store, topology
 from tests import manual
 from tests.doubles import memory_volumes
+from tests.team import ahead, notes, one_source, outages, runbooks
 from tests.team import lab as labs
-from tests.team import notes, one_source, outages, runbooks
 from tests.team.model import kills
 
 SERVICES = {"web": labs.WEB, "db": notes.DATABASE}
@@ -48,7 +48,6 @@ class Team:
         assert self.lab.running(stack)["web"] == "v1"
         assert "unreleased" not in repr(self.lab.specs(stack))
         assert self.lab.tasks("notes_db", stack)
-        self.bob.git("checkout", "main")
 
     def has_rows(self):
         """True if the database still has the rows from before the failure."""
@@ -105,7 +104,7 @@ def test_a_deleted_storage_host_is_recreated(deploy):
     team.hosts.delete("manager-0")
 
     with team.following("A VM was deleted") as runbook:
-        runbook.follow(through=2)
+        runbook.follow(through=1)
         assert team.has_rows()
 
     assert team.hosts.find_record("manager-0")
@@ -114,14 +113,13 @@ def test_a_deleted_storage_host_is_recreated(deploy):
 def test_a_repair_keeps_the_hosts_that_were_added_after_the_release(deploy):
     team = deploy()
     team.ada.set("dev", workers="2")
-    commit = team.ada.commit()
+    team.ada.commit()
     team.ada.must("up --yes")
     team.hosts.delete("worker-1")
 
     with team.following("A VM was deleted") as runbook:
-        runbook.skip(2)
+        runbook.skip(1)
 
-    assert team.bob.git("rev-parse", runbook.values["COMMIT"]) == commit
     assert team.hosts.find_record("worker-1")
 
 
@@ -151,10 +149,9 @@ def test_a_repair_after_a_failed_update_runs_no_old_migration(
 
     heading = "The jump host is lost" if host == outages.JUMP else "A VM was deleted"
     runbook = runbooks.Runbook(heading, team.ada)
-    runbook.skip(2)
-    runbook.follow(through=4)
+    runbook.skip(1)
+    runbook.follow(through=3)
     assert runbook.result.stdout.startswith(verdict)
-    team.ada.git("checkout", "main")
     team.ada.must("up --yes")
 
     assert team.ada.must("doctor").stdout.startswith("Healthy.")
@@ -168,8 +165,7 @@ def test_a_lost_jump_host_is_recreated(deploy, managers, others):
         team.hosts.delete(host)
     team.hosts.hang(outages.JUMP)
 
-    with team.following("The jump host is lost") as runbook:
-        runbook.follow(through=1)
+    with team.following("The jump host is lost"):
         team.hosts.delete(outages.JUMP)
 
     assert team.has_rows()
@@ -183,10 +179,9 @@ def test_one_manager_restores_the_quorum(deploy, settings):
     team.hosts.hang("manager-1")
 
     with team.following("Most managers are lost") as runbook:
-        runbook.follow(through=1)
         team.hosts.delete("manager-0")
         team.hosts.delete("manager-1")
-        runbook.fail_at(3)
+        runbook.fail_at(2)
         runbook.follow_advice()
 
     assert team.has_rows()
@@ -199,6 +194,17 @@ def test_a_new_swarm_replaces_the_lost_managers(deploy):
 
     with team.following("All managers are lost"):
         pass
+
+    assert team.has_rows()
+
+
+def test_older_defaults_name_the_files_to_restore_during_an_outage(deploy):
+    team = deploy(defaultsVersion=2)
+    team.hosts.delete("manager-0")
+
+    with team.following("All managers are lost") as runbook:
+        runbook.skip(2)
+        ahead.restore(team.bob, team.bob.run("up --keep-images", answer="no"))
 
     assert team.has_rows()
 
@@ -251,8 +257,8 @@ def test_hosts_with_expired_certificates_join_again(deploy):
     team.hosts.expire()
 
     with team.following("The hosts' certificates have expired") as runbook:
-        assert "The swarm cannot start" in runbook.fail_at(2)
-        runbook.fail_at(3)
+        assert "The swarm cannot start" in runbook.fail_at(1)
+        runbook.fail_at(2)
         runbook.follow_advice()
 
     assert team.has_rows()
@@ -355,7 +361,7 @@ def test_a_rollback_outlasts_a_new_swarm(deploy):
     team.hosts.delete("manager-0")
 
     with team.following("All managers are lost") as runbook:
-        runbook.skip(3)
+        runbook.skip(2)
     team.ada.must("up --yes")
 
     assert team.lab.running()["web"] == "v1"

@@ -4,7 +4,7 @@ import pytest
 
 from tests.team.simulation import scenarios
 
-_SEED_WITH_EVERY_COMMAND = 30008
+_SEED_WITH_EVERY_COMMAND = 45064
 
 
 @pytest.mark.parametrize("seed", [1, 2, _SEED_WITH_EVERY_COMMAND])

@@ -289,12 +289,12 @@ def test_the_advice_for_an_update_that_kept_the_images_releases_no_code(
         not is_killed and container.get("Args") == ["rest"]
     )
     with kills.Kill(lambda: is_killed and "'rest'" in repr(fast_lab.specs())):
-        story.ada.run("up --keep-images --yes")
+        story.ada.run("up --keep-images --use-checkout --yes")
     fast_lab.fails = lambda _container: False
 
     advice = story.ada.run("status").stdout
     assert ("add its options" if is_killed else "with the same options") in advice
-    follow(story, advice, "--keep-images")
+    follow(story, advice, "--keep-images --use-checkout")
 
     assert story.ada.must("status").stdout.startswith("Healthy.")
     assert (story.team.serving(), story.team.migrations) == ({"v1"}, ["v1"])

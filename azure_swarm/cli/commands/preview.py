@@ -15,9 +15,12 @@ def run(
     as_json: bool = False,
     verbose: bool = False,
     summary: bool = False,
+    use_checkout: bool = False,
 ) -> int:
     """Run `pulumi preview`, without repairing the state left by an interrupted run."""
-    request = image_options.make_request(stack, keep_images, pull, build, application)
+    request = image_options.make_request(
+        stack, keep_images, pull, build, application, use_checkout
+    )
     runner = runners.choose(stack, verbose=verbose, summary=summary, as_json=as_json)
     with runners.redirect_text(as_json=as_json):
         code = _preview(stack, request, runner)

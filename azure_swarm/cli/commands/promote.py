@@ -1,5 +1,6 @@
 """Deploy the images of another stack's release, without a build."""
 
+import dataclasses
 import json
 from collections.abc import Mapping, Sequence
 
@@ -30,6 +31,7 @@ def run(
     release: str = "",
     verbose: bool = False,
     summary: bool = False,
+    use_checkout: bool = False,
 ) -> int:
     """Show the plan for promoting another stack's images, and deploy it after confirmation.
 
@@ -44,9 +46,13 @@ def run(
     chosen = _choose_release(other, other_record, release)
     projects = promotion.load_projects(stack)
     warnings = promotion_checks.check_checkout(other, other_record, chosen, projects)
+    warnings += promotion_checks.check_files(
+        stack, other_record, chosen, projects, use_checkout=use_checkout
+    )
     written = promotion.list_written_images(projects)
     promoted = promotion.make_promotion(stack, other, other_record, chosen, written)
     request = promotion.make_request(stack, other, chosen, promoted)
+    request = dataclasses.replace(request, use_checkout=use_checkout)
     if code := runs.prepare_stack(stack):
         return code
 

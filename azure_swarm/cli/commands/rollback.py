@@ -78,8 +78,10 @@ def run(
     if code := repairs.resolve_interruption(stack):
         return code
 
-    # The repair may have added services since the planner read the record.
-    planner.record.tried_newer = release_state.read_record(stack.export).tried_newer
+    # The repair may have marked services and files since the planner read the record.
+    repaired = release_state.read_record(stack.export)
+    planner.record.tried_newer = repaired.tried_newer
+    planner.record.files = repaired.files
     planner.apply_to_record(plan)
     rollback.write_state(planner.record)
     swarm_list.write(stack, planner.record, planner.survey.list_one_off())
@@ -88,7 +90,7 @@ def run(
         progress.finish(rollback.refresh(errors, progress))
     causes = [*errors.values(), *progress.errors]
     if causes or plan.blocked:
-        _show_failure(plan, causes, planner.record.suggest_deployment(stack.hints))
+        _show_failure(plan, causes, planner.record.suggest_release(stack.hints))
         deployed.show_verdict(stack)
         return 1
     terminal.say(_describe_result(stack, plan, planner.record))
@@ -142,20 +144,20 @@ def _describe_routes(stack: Stack, plan: rollback_plans.Plan) -> list[str]:
                 f"Warning: release {step.release.number} has no record of the backend port "
                 f"of {name} for its current routes. If that port has changed, the site "
                 "responds with 502 until you restore it in the compose file and run "
-                f"'{stack.hints.make('up')}'."
+                f"'{stack.hints.up(USE_CHECKOUT=records.is_promoted(stack))}'."
             )
     if routed & plan.steps.keys():
         lines.append("Sites keep their current host names, paths and access control.")
     return lines
 
 
-def _show_failure(plan: rollback_plans.Plan, errors: list[str], command: str) -> None:
+def _show_failure(plan: rollback_plans.Plan, errors: list[str], way: str) -> None:
     lines = [f"The rollback to {plan.title} is incomplete."]
     lines += [*errors, *(plan.left[name] for name in plan.blocked)]
     if errors:
         lines.append("Fix the cause and repeat the rollback, or name another release.")
     else:
-        lines.append(f"Revert the change and run '{command}'.")
+        lines.append(f"Revert the change and {way}.")
     terminal.log("\n".join(lines))
 
 

@@ -33,12 +33,15 @@ def run(
     as_json: bool = False,
     verbose: bool = False,
     summary: bool = False,
+    use_checkout: bool = False,
 ) -> int:
     """Deploy the current checkout to the stack.
 
     On Azure, show a preview and ask for confirmation, unless `ask` is false.
     """
-    request = image_options.make_request(stack, keep_images, pull, build, application)
+    request = image_options.make_request(
+        stack, keep_images, pull, build, application, use_checkout
+    )
     runner = runners.choose(stack, verbose=verbose, summary=summary, as_json=as_json)
     with runners.redirect_text(as_json=as_json):
         outcome = deploy(stack, request, runner, ask=ask)
@@ -82,7 +85,7 @@ def deploy(
     logins.renew(stack, report.changes)
     ssh_config.update(stack)
     with connections.share():
-        return outcomes.show_success(stack, runner, report, before, started)
+        return outcomes.show_success(stack, request, runner, report, before, started)
 
 
 def _start_build(stack: Stack, runner: runners.Runner, *, ask: bool) -> int:

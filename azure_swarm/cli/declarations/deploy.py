@@ -5,6 +5,7 @@ from azure_swarm.cli.schema import (
     JSON,
     PLAN,
     SOURCE_STACK,
+    USE_CHECKOUT,
     Command,
     Option,
     Subject,
@@ -106,8 +107,9 @@ COMMANDS = {
         Subject.DEPLOY,
         summary="Deploy the images of another stack's release, without a build.",
         details="""
-            The settings and compose files come from this checkout. The stack records
-            the promotion, so every later `up` keeps these images.
+            The settings and compose files come from this checkout, which needs the
+            release's files. The stack records the promotion, so every later `up` keeps
+            these images and files.
         """,
         examples=[
             "promote --from test -s prod --cloud azure",
@@ -118,6 +120,7 @@ COMMANDS = {
             Option(
                 "--release", "a release of that stack; default: its running release"
             ),
+            USE_CHECKOUT,
             PLAN,
             *_OUTPUT_OPTIONS,
         ],

@@ -45,13 +45,10 @@ def _make_retry(stack: Stack, request: requests.Request, is_interrupted: bool) -
     if promotion := request.promotion:
         # Fixing a failed promotion usually takes a newer release.
         release = promotion.release if is_interrupted else 0
-        return stack.hints.promote(promotion.stack, release)
-    return stack.hints.up(
-        APPLICATION=request.application,
-        KEEP_IMAGES=request.keep_images,
-        PULL=request.pull,
-        BUILD=request.build,
-    )
+        command = stack.hints.promote(promotion.stack, release)
+        option = stack.hints.option("USE_CHECKOUT", True)
+        return f"{command} {option}" if request.use_checkout else command
+    return request.make_command(stack.hints)
 
 
 def _suggest_alternatives(stack: Stack, report: pulumi_cli.Report) -> None:
@@ -71,8 +68,7 @@ def _suggest_rollback(stack: Stack) -> None:
     if remounted := planner.list_remounted(planner.record.services):
         terminal.log(
             f"A rollback does not undo the changed mounts of {', '.join(remounted)}. "
-            "Fix or revert the change, and run "
-            f"'{planner.record.suggest_deployment(stack.hints)}'. "
+            f"Fix or revert the change, and {planner.record.suggest_release(stack.hints)}. "
             f"{rollback_plans.KEEP_MOUNTS}"
         )
         goal = "roll back the other changes now"

@@ -13,6 +13,7 @@ def make_request(
     pull: bool,
     build: bool,
     application: str = "",
+    use_checkout: bool = False,
 ) -> requests.Request:
     """Validate `--keep-images`, `--pull` and `--build`, and bundle them for the Pulumi program.
 
@@ -45,4 +46,5 @@ def make_request(
         build,
         cluster=stack.cluster if application else "",
         application=application,
+        use_checkout=use_checkout,
     )

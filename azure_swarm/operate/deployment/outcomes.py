@@ -1,6 +1,7 @@
 """Records the release of a successful update, and ends a command with the verdict."""
 
 import collections
+import contextlib
 import dataclasses
 import time
 from collections.abc import Sequence
@@ -16,7 +17,7 @@ from azure_swarm.operate.releases import records, surveys, swarm_list
 from azure_swarm.operate.stack import clusters, pulumi_cli, release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-from azure_swarm.releases import record
+from azure_swarm.releases import record, requests
 
 _RESPONSE_SECONDS = 60.0
 _URL_FAILS = "The {} was applied, but a URL does not respond correctly."
@@ -70,6 +71,7 @@ def show_upgrade_hints(stack: Stack) -> None:
 
 def show_success(
     stack: Stack,
+    request: requests.Request,
     runner: runners.Runner,
     report: pulumi_cli.Report,
     before: Any,
@@ -88,6 +90,7 @@ def show_success(
     terminal.show(f"Took {time.monotonic() - started:.0f} s.")
 
     error = "\n".join(_conclude_update(stack, report))
+    _show_waiting_edits(stack, request)
     code = 1 if error else 0
     return Outcome(code, report.changes, released, _list_urls(stack), error)
 
@@ -111,6 +114,18 @@ def _conclude_update(stack: Stack, report: pulumi_cli.Report) -> list[str]:
         rollback = stack.hints.make("rollback")
         terminal.say(f"'{rollback}' returns to the previous release.")
     return errors
+
+
+def _show_waiting_edits(stack: Stack, request: requests.Request) -> None:
+    """Complete the verdict with the checkout's edits that the update has not deployed."""
+    with_checkout = dataclasses.replace(request, use_checkout=True)
+    way = f"run '{with_checkout.make_command(stack.hints)}'"
+    for cluster in stack.list_chosen():
+        # The verdict has reported a record that cannot be read.
+        with contextlib.suppress(operate.ToolError):
+            for name, files in release_state.read_record(cluster.export).files.items():
+                if files.waiting:
+                    terminal.say(files.describe_waiting(name, way))
 
 
 def conclude(stack: Stack, noun: str) -> int:

@@ -38,7 +38,11 @@ def resolve_interruption(stack: Stack) -> int:
     terminal.log(
         "The last run was interrupted: checking the resources that it was working on."
     )
-    return confirm_marked(stack, marked)
+    if code := confirm_marked(stack, marked):
+        return code
+    if services:
+        records.save_mixed_files(stack)
+    return 0
 
 
 def mark_interruption(stack: Stack) -> Mapping[str, Any]:

@@ -242,7 +242,7 @@ class Managers:
         return (
             f"\n{name} is pinned to {host}, which is down and stores {paths}. If those files "
             f"are disposable, {removals}{homes.advise_ephemeral(paths)}, "
-            f"and run '{self._hints.repair}'."
+            f"and run '{self._hints.up(KEEP_IMAGES=True, USE_CHECKOUT=True)}'."
         )
 
 

@@ -1,10 +1,12 @@
 """Checks that `promote` would deploy the release that the source stack has tested."""
 
+import pathlib
 from collections.abc import Iterator, Mapping
 
 from azure_swarm import compose, operate
+from azure_swarm.compose import file_trees
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.releases import origins, record, versions
+from azure_swarm.releases import file_changes, origins, record, versions
 
 
 def check_checkout(
@@ -15,7 +17,7 @@ def check_checkout(
 ) -> list[str]:
     """Raise a `ToolError` if the checkout's compose files are older than a release.
 
-    Return warnings if that is possible, but not proven, or if the files are newer.
+    Return warnings if that is possible, but not proven.
     """
     root = source.project.folder.resolve()
     is_running = release is stored.find_running() and not stored.failed
@@ -30,15 +32,10 @@ def check_checkout(
         # An update that changes no service makes no release, but has tested its commit too.
         tested = [commit, *(stored.checkouts.get(name, ()) if is_running else ())]
         subject = f"commit {commit[:10] or 'unknown'} of release {release.number}"
-        has_files = release.matches_files(name, root)
         if any(origins.contains_commit(folder, one) for one in tested):
-            if not has_files:
-                warnings.append(
-                    f"The compose files of {name} have changed since {subject}. "
-                    "Check that their ports and commands suit its code."
-                )
             continue
 
+        has_files = release.matches_files(name, root)
         if not origin.files:
             has_files = all(origins.matches_commit(commit, file) for file in files)
         is_missing = origins.is_commit_missing(folder, commit)
@@ -60,6 +57,67 @@ def check_checkout(
                 f"files of {name} may be outdated."
             )
     return warnings
+
+
+def check_files(
+    stack: Stack,
+    stored: record.Record,
+    release: record.Release,
+    projects: Mapping[str, compose.Project],
+    *,
+    use_checkout: bool,
+) -> Iterator[str]:
+    """Raise a `ToolError` if the checkout would give a stack other files than a release has.
+
+    With `use_checkout`, or with older defaults, yield warnings instead. `stored` is the record of
+    the source stack.
+    """
+    root = stack.project.folder.resolve()
+    for name in sorted(projects.keys() & release.applications.keys()):
+        tested = _list_tested_files(stored, release, name)
+        changes = [_list_edits(origin, projects[name], root) for origin in tested]
+        if not all(changes):
+            continue
+        fact = (
+            f"These files of {name} have changed since release {release.number}: "
+            f"{', '.join(file_changes.show(changes[0], root))}."
+        )
+        if use_checkout or not stack.defaults.keeps_deployed_files:
+            yield f"{fact} Check that their ports, commands and migrations suit its code."
+            continue
+        restore = file_changes.advise_restoring(tested[0], changes[0], root)
+        raise operate.ToolError(
+            f"{fact} They were not tested with its code. To promote the release as it was "
+            f"tested, first {restore}. To deploy these edits too, add "
+            f"{stack.hints.option('USE_CHECKOUT', True)}."
+        )
+
+
+def _list_tested_files(
+    stored: record.Record, release: record.Release, application: str
+) -> list[origins.Origin]:
+    """List the sets of files with which an application of a release has run."""
+    tested = release.list_file_sets(application)
+    deployed = stored.files.get(application)
+    is_running = release is stored.find_running() and not stored.failed
+    # During a rollback, the deployed files are those of the rejected release.
+    is_current = is_running and application not in stored.rolled_back
+    if deployed and deployed.origin.files and is_current and not deployed.is_mixed:
+        return [deployed.origin, *tested]
+    return tested
+
+
+def _list_edits(
+    origin: origins.Origin, project: compose.Project, root: pathlib.Path
+) -> list[str]:
+    """List the changed files of an origin, unless only its own stack reads them."""
+    changed = file_changes.list_changed(origin, root)
+    inputs = file_changes.list_inputs(project)
+    for path in changed:
+        place = file_trees.locate(root / path)
+        if any(map(place.is_relative_to, inputs)):
+            return changed
+    return []
 
 
 def refuse_rejected(

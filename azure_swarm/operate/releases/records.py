@@ -8,13 +8,13 @@ import contextlib
 import dataclasses
 from collections.abc import Collection, Mapping
 
-from azure_swarm.engine_api import comparison
+from azure_swarm.engine_api import Service, comparison
 from azure_swarm.operate import terminal
 from azure_swarm.operate.releases import history, surveys, swarm_list
 from azure_swarm.operate.stack import release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
-from azure_swarm.releases import record, versions
+from azure_swarm.releases import deployed_files, record, versions
 
 
 def read(stack: Stack, survey: surveys.Survey) -> record.Record:
@@ -85,12 +85,34 @@ def save_interrupted(stack: Stack, services: Collection[str]) -> None:
         store(view, stored)
 
 
+def save_mixed_files(stack: Stack) -> None:
+    """Record that a killed update has given a service new code together with another spec."""
+    for view in stack.list_clusters():
+        stored = release_state.read_record(view.export)
+        _mark_mixed_files(view, stored)
+        store(view, stored)
+
+
+def _mark_mixed_files(stack: Stack, stored: record.Record) -> None:
+    entries = release_state.index_services(stack.export)
+    for name, version in release_state.read_versions(stack.export, stored, {}).items():
+        working = stored.find_working(name)
+        application = record.get_application(name)
+        is_job = Service(state.reveal(entries[name]["inputs"]["spec"])).is_job
+        if is_job or not working or name in stored.failed:
+            continue
+        has_new_image = not versions.is_same_image(working.image, version.image)
+        if has_new_image and working.list_changes(version):
+            stored.mark_files(application, is_mixed=True)
+
+
 def save_unrecorded(stack: Stack) -> None:
     """Record the images of a killed or failed update, before the state may lose its services."""
     # Plain Pulumi discards the pending operations that show a killed job.
     has_lost_evidence = history.has_plain_failure(stack)
     for view in stack.list_clusters():
         stored = release_state.read_record(view.export)
+        _mark_mixed_files(view, stored)
         entries = release_state.index_services(view.export)
         tried_newer = set(stored.tried_newer)
         for name, version in release_state.read_versions(
@@ -120,7 +142,8 @@ def save_unrecorded(stack: Stack) -> None:
 def check_age(stack: Stack) -> None:
     """Warn if the swarm knows a newer release than the state, as after the import of an export.
 
-    The state's promotion is then outdated, so mark it as unfinished: `up` keeps the images.
+    The state's files and promotion are then outdated. Mark the files as unknown, and the promotion
+    as unfinished: `up` keeps the images.
     """
     for view in stack.list_chosen():
         stored = release_state.read_record(view.export)
@@ -135,12 +158,15 @@ def check_age(stack: Stack) -> None:
             # The list is from before format 4, and still has to be imported.
             continue
         effect = "'up' deploys your checkout, even if that code was rolled back since."
+        stored.files = dict.fromkeys(
+            record.list_applications(stored.services), deployed_files.DeployedFiles()
+        )
         if stored.promotion:
             stored.promotion = dataclasses.replace(
                 stored.promotion, release=0, is_complete=False
             )
-            store(view, stored)
             effect = "'up' keeps the running images until the next promotion."
+        store(view, stored)
         terminal.log(
             f"Warning: The state ends with release {known.number}, but the swarm lists release "
             f"{newest.number}, commit {newest.origin.title}. {effect} The releases in between "

@@ -77,6 +77,10 @@ class Planner:
                 deviating.add(name)
         return sorted(deviating.difference(self._one_off))
 
+    def is_one_off(self, name: str) -> bool:
+        """True for a one-off job, whether or not it is suspended."""
+        return name in self._one_off
+
     def can_roll_back(self, name: str) -> bool:
         """True if a rollback to the service's last successful version would change anything."""
         target = self.record.services.get(name)
@@ -344,7 +348,7 @@ class Planner:
                 f"A rollback to {plan.title} would not change any service.",
                 *plan.left.values(),
                 "A rollback does not restore mounts, secret values or other options. "
-                f"Revert the change and run '{self.record.suggest_deployment(hints)}', "
+                f"Revert the change and {self.record.suggest_release(hints)}, "
                 "or name an earlier release.",
             ]
             raise operate.ToolError("\n".join(lines))
@@ -369,7 +373,11 @@ class Planner:
         # Running a suspended job again undoes nothing.
         undone = [name for name, step in plan.steps.items() if not step.resumes]
         changed = set(map(record.get_application, [*undone, *plan.left]))
+        remaining = record.list_applications(plan.left.keys() - plan.jobs.keys())
         for key, release in plan.targets.items():
+            if key in stored.files and key not in remaining:
+                # Nothing is left of a failed update, so the files from before it suit again.
+                stored.mark_files(key, is_mixed=False)
             last_change = stored.find_last_change(key) or release
             # A newer release has older code if the application was rolled back at that time.
             newest = record.select(stored.releases[-1].services, key)

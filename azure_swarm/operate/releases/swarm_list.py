@@ -83,7 +83,7 @@ def make_row(release: record.Release) -> dict[str, Any]:
     Older versions of azure-swarm fail if an entry has any additional field.
     """
     origin = dataclasses.asdict(release.origin)
-    del origin["files"], origin["files_commit"]
+    del origin["files"], origin["files_commit"], origin["mounted"]
     return {**origin, "number": release.number, "images": release.images}
 
 

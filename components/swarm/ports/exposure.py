@@ -96,6 +96,11 @@ class Exposure:
         # safe to follow any of the suggestions.
         self._safe = self._open.difference(*self._databases.values())
 
+    @property
+    def closing(self) -> set[port_lists.Port]:
+        """The ports that the load balancer stops forwarding."""
+        return self._before - self._open
+
     def list_dangers(self) -> Iterator[str]:
         """List warnings about public database ports that `publicPorts` does not list."""
         for (service, kind), ports in self._databases.items():
@@ -127,7 +132,7 @@ class Exposure:
                     f"This update opens {_name(opened)} of {service} to {everybody}. "
                     f"If that is not intended, {_set(self._safe - opened)}."
                 )
-            if closed := keys & (self._before - self._open):
+            if closed := keys & self.closing:
                 yield f"This update closes {_name(closed)} of {service} to {self._clients}."
             if held := keys & self._held:
                 yield (

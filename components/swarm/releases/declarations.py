@@ -9,7 +9,6 @@ import pulumi
 
 from azure_swarm.components.swarm.releases import service_plans
 from azure_swarm.providers.swarm import sdk
-from azure_swarm.releases import plans
 
 
 @dataclasses.dataclass(frozen=True)
@@ -19,11 +18,6 @@ class Service:
     resource: sdk.Service
     spec: pulumi.Input[Mapping[str, Any]]
     planned: service_plans.Planned
-
-    async def get_plan(self) -> plans.Plan:
-        """Wait for the final plan. If an answer is unknown or has failed, return the first plan."""
-        final: pulumi.Output[plans.Plan] = pulumi.Output.from_input(self.planned.final)
-        return await final.future() or self.planned.first
 
 
 @dataclasses.dataclass(frozen=True)

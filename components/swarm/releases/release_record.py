@@ -3,7 +3,7 @@
 import asyncio
 import dataclasses
 import pathlib
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import pulumi
@@ -14,6 +14,7 @@ from azure_swarm.components import stack_hints
 from azure_swarm.components.swarm.releases import declarations
 from azure_swarm.releases import (
     baselines,
+    deployed_files,
     origins,
     outcomes,
     storage,
@@ -43,6 +44,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         self._platform = platform
         self._baseline: baselines.Baseline | None = None
         self._shared: list[pulumi.Resource] = []
+        self._files: Mapping[str, deployed_files.DeployedFiles] = {}
         self._written: pulumi.Output[None] = pulumi.Output.from_input(None)
         self.as_dependency = self.urn.apply(pulumi.resource.DependencyResource)
         """For `depends_on`, which otherwise ignores a component without children."""
@@ -59,6 +61,10 @@ class ReleaseRecord(pulumi.ComponentResource):
         """Record a baseline, provided that the `shared` resources succeed."""
         self._baseline = baseline
         self._shared = list(shared)
+
+    def expect_files(self, files: Mapping[str, deployed_files.DeployedFiles]) -> None:
+        """Record the files that were read, for each application whose services succeed."""
+        self._files = files
 
     async def stop_after_failure(
         self, resources: Sequence[pulumi.Resource]
@@ -85,6 +91,16 @@ class ReleaseRecord(pulumi.ComponentResource):
             for application in self._declared.applications
             if application.sources
         }
+        files = {name: self._files[name] for name in checkouts if name in self._files}
+        for name, read in files.items():
+            if read.waiting:
+                checkouts[name] = read.origin
+            own = checkouts[name]
+            checkouts[name] = dataclasses.replace(own, mounted=read.origin.mounted)
+            origin = dataclasses.replace(
+                read.origin, commit=own.commit, dirty=own.dirty
+            )
+            files[name] = dataclasses.replace(read, origin=origin)
         await joined.is_known()
         if self._update.request.application and not self._declared.services:
             # The application belongs to another cluster.
@@ -96,7 +112,7 @@ class ReleaseRecord(pulumi.ComponentResource):
             for name, service in self._declared.services.items()
         }
         outcome = outcomes.Outcome(
-            self._update, results, self._platform, self._checkout, checkouts
+            self._update, results, self._platform, self._checkout, checkouts, files
         )
         if not outcome.failed and (unreleased := outcome.list_unreleased()):
             command = self._update.record.suggest_deployment(stack_hints.make())
@@ -142,7 +158,7 @@ class ReleaseRecord(pulumi.ComponentResource):
             known = await spec.future() or {}
             sent = versions.make_version(known, configs, planned.secret_parts)
         return outcomes.Result(
-            planned.candidate, await service.get_plan(), sent, deployed
+            planned.candidate, await service.planned.get_plan(), sent, deployed
         )
 
     async def _read_configs(self) -> versions.Configs:
@@ -175,7 +191,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         image = await service.resource.image.future() or image
 
         if (
-            (await service.get_plan()).is_suspended
+            (await service.planned.get_plan()).is_suspended
             and name in stored.services
             and known == image
         ):

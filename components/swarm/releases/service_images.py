@@ -320,11 +320,10 @@ class ServiceImages:
 
         # The release record does not have the images of our own applications.
         is_lost = self._model.name in record.BUILT_IN and not self._find_kept(service)
-        if self._update.request.keep_images and not is_lost:
-            # An unchanged build stays in the state, so the next update need not repeat it.
-            content_hash = container_image.hash_content(name, args)
-            if not container_image.find_pushed_digest(name, content_hash):
-                return Requested(Supply.BUILD, "", "", "")
+        is_kept = self._update.request.keep_images and not is_lost
+        # An unchanged build stays in the state, so the next update need not repeat it.
+        if is_kept and not _is_pushed(name, args):
+            return Requested(Supply.BUILD, "", "", "")
 
         image = build_sources.declare(name, args, self._child, self._model.files)
         self._first_builds.setdefault(group, image)
@@ -386,6 +385,16 @@ class ServiceImages:
         return own_server.apply(
             lambda known: pulumi.Output.all(**login) if known == server else None
         )
+
+
+def _is_pushed(name: str, args: container_image.ContainerImageArgs) -> bool:
+    """True if the state has a build of the checkout's current context."""
+    try:
+        content_hash = container_image.hash_content(name, args)
+    except inputs.ComponentError:
+        # The deployed files may name a context that the checkout no longer has.
+        return False
+    return bool(container_image.find_pushed_digest(name, content_hash))
 
 
 def _get_written_registry(image: str) -> str:

@@ -4,7 +4,7 @@ The result depends on the previous state.
 """
 
 import dataclasses
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import pulumi
@@ -30,6 +30,11 @@ class Planned:
     first: plans.Plan
     final: inputs.OrOutput[plans.Plan]
     """An output if the first plan has questions."""
+
+    async def get_plan(self) -> plans.Plan:
+        """Wait for the final plan. If an answer is unknown or has failed, return the first plan."""
+        final: pulumi.Output[plans.Plan] = pulumi.Output.from_input(self.final)
+        return await final.future() or self.first
 
 
 class ServicePlans:
@@ -80,6 +85,21 @@ class ServicePlans:
             for name, key in keys.items()
         }
         """The services, by their names in the compose file."""
+        if held := [one for one in self.by_key.values() if one.first.hold]:
+            # Pulumi waits for every output.
+            _: pulumi.Output[None] = pulumi.Output.from_input(
+                self._warn_of_rollbacks(held)
+            )
+
+    async def _warn_of_rollbacks(self, held: Sequence[Planned]) -> None:
+        """Warn of the rollbacks that continue. A moved tag may end one after the first plan."""
+        continuing = [
+            one.candidate
+            for one in held
+            if plans.Reason.ROLLBACK_CONTINUES in (await one.get_plan()).reasons
+        ]
+        for warning in self._explainer.explain_rollbacks(continuing):
+            pulumi.warn(warning, self._stack)
 
     def _list_secret_parts(self, key: str) -> set[str]:
         spec = self._model.services[key]

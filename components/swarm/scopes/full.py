@@ -64,6 +64,8 @@ class FullUpdate:
         planned = readiness.postpone_udp_probes(planned, balancer)
 
         exposed = exposure.Exposure(parsed.models, planned, entries, before)
+        for guard in parsed.guards:
+            guard.refuse_closed_ports(exposed.closing)
         for note in (*planned.notes, *exposed.list_notes()):
             notes.report_once(note)
         for warning in (*planned.warnings, *exposed.list_warnings()):

@@ -25,6 +25,7 @@ _APPLICATION_SETTINGS = {
     "image_digests",
     "mirrored_images",
     "registry_accounts",
+    "replicas",
     "secrets",
     "variables",
 }

@@ -141,7 +141,7 @@ class RouteChange:
             )
             if service.planned.candidate.spec.is_job or not siblings:
                 continue
-            plan = await service.get_plan()
+            plan = await service.planned.get_plan()
             is_kept = plan.has_older_code or plan.hold
             if is_kept or not await failures.list_succeeded([service.resource]):
                 older.update([name] if name in routed else siblings)

@@ -21,7 +21,8 @@ def check(projects: Sequence[compose.Project], rules: defaults.Defaults) -> list
     problems: dict[pathlib.Path, str] = {}
     for project in projects:
         for file, advice in _list_inputs(project):
-            if file in problems or file in project.options.stored or is_tracked(file):
+            is_stored = file in project.options.stored or file in project.tree
+            if file in problems or is_stored or lookups.is_tracked(file):
                 continue
             problems[file] = (
                 f"Application '{project.stack}' uses {env_sources.show(file)}, which git "
@@ -42,7 +43,7 @@ def _list_inputs(project: compose.Project) -> Iterator[tuple[pathlib.Path, str]]
         yield file, f"{advice}: {command}"
 
     # Outside git, or before the first commit, there is no commit to add files to.
-    if is_tracked(project.named_files[0].file):
+    if lookups.is_tracked(project.named_files[0].file):
         for document in project.files:
             yield document.file, "Add it to git."
         for file in _list_configs(project):
@@ -94,10 +95,3 @@ def _is_text(file: pathlib.Path) -> bool:
         return "\0" not in file.read_bytes().decode()
     except (OSError, UnicodeDecodeError):
         return False
-
-
-def is_tracked(file: pathlib.Path) -> bool:
-    """True if the repository that contains a file, or a link's target, tracks it."""
-    target = pathlib.Path(os.path.realpath(file))
-    arguments = ["--literal-pathspecs", "ls-files", "--", target.name]
-    return bool(lookups.git(target.parent, *arguments))

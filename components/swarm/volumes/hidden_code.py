@@ -58,7 +58,7 @@ class Guard:
         refusals = [
             self._check(key, path, planned[key].requested)
             for key, path in model.image_volumes.named
-            if model.built_by.get(key, key) in model.builds
+            if _has_context(model, key)
         ]
         if any(refusals):
             raise inputs.ComponentError("\n".join(filter(None, refusals)))
@@ -185,6 +185,12 @@ class Guard:
             for release in stored.releases
             if not release.services.get(name, running).has_source(running.source)
         ]
+
+
+def _has_context(model: compose.StackSpec, key: str) -> bool:
+    """True if a service is built. Deployed files may name a context that has moved since."""
+    build = model.builds.get(model.built_by.get(key, key))
+    return build is not None and build.context.is_dir()
 
 
 def _mark_filled(record: Mapping[str, FirstFiles]) -> dict[str, FirstFiles]:

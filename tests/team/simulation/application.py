@@ -128,6 +128,13 @@ class Application:
             "blog/compose.yaml": json.dumps(self.make_blog(commit)),
         }
 
+    def has_same_files(self, name, commit, other):
+        """True if an application has the same compose file and configs in two commits."""
+        if name == "blog":
+            return self.make_blog(commit) == self.make_blog(other)
+        has_same_config = commit["config"] == other["config"]
+        return has_same_config and self.make_compose(commit) == self.make_compose(other)
+
     def make_env_files(self, value):
         return {name: f"{ENV_FILES[name]}={value}\n" for name in self.env_files}
 
@@ -163,6 +170,14 @@ def list_services(commit):
 def select(entries, name):
     """Return the entries for the services or the site of one application."""
     return {key: value for key, value in entries.items() if key.startswith(name)}
+
+
+def replace_files(commit, name, other):
+    """Return a commit in which one application has the files of another commit."""
+    keys = [key for key in FIRST_COMMIT if not key.startswith(STACKS)]
+    return commit | {
+        key: other[key] for key in keys if key.startswith("blog") == (name == "blog")
+    }
 
 
 def get_owner(source):

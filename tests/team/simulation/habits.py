@@ -33,7 +33,7 @@ class Work:
             self._regret_release: 4,
             self._fail: 4,
             self._get_killed: 3,
-            self._get_ahead_of_prod: 2,
+            self._get_ahead_of_prod: 5,
             self._maintain: 4,
         }
         (work,) = self._pick.choices(list(weights), list(weights.values()))
@@ -87,13 +87,22 @@ class Work:
         (colleague,) = set(_PEOPLE) - {self._author}
         commands = [
             Event("promote", colleague, "prod", is_stale=True),
-            Event("promote", colleague, "prod", is_stale=True),
             Event("up", colleague, "prod", "--keep-images"),
+            Event("up", "ci", "prod", "--keep-images"),
+            Event("up", colleague, "prod"),
             Event("pulumi_up", colleague, "prod"),
+            Event("pulumi_up", "ci", "prod"),
         ]
         release = Event(self._pick.choice(["up", "pulumi_up"]), self._author)
-        changes = [self._change("edit", "notes"), self._change_services()]
-        return [*changes, release, self._pick.choice(commands)]
+        changes = [
+            self._change("edit", "notes"),
+            self._change_services(),
+            *self._develop(),
+        ]
+        setting = self._change(
+            "edit", f"prod {self._pick.choice(['level', 'colleague'])}"
+        )
+        return [*changes, release, *self._maybe(setting), self._pick.choice(commands)]
 
     def _maintain(self):
         setting = f"{self._stack} {self._pick.choice(['level', 'colleague'])}"
@@ -168,6 +177,8 @@ class Work:
         if self._pick.random() < 0.2:
             return self._command("up_application", "notes")
         option = self._pick.choice([""] * 7 + ["--keep-images", "--pull", "--build"])
+        if self._pick.random() < 0.15:
+            option += " --use-checkout"
         return self._command("up", option)
 
     def _roll_back(self):

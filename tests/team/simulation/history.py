@@ -10,6 +10,8 @@ import dataclasses
 from tests.team.simulation import application, swarms
 
 RESTORABLE = ("code", "command", "variable", "config")
+MIXTURE = "no set of its files suits all"
+"""A part of the refusal after a partial failure."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -42,7 +44,10 @@ class Command:
 
     words: list[str]
     commit: dict
+    """The checkout's commit, with the deployed files that the command has announced to keep."""
     recording: swarms.Recording
+    kept: dict[str, dict] = dataclasses.field(default_factory=dict)
+    """For each application whose edits wait, the commit of its deployed files."""
     code: int = 1
     text: str = ""
     is_killed: bool = False
@@ -93,6 +98,11 @@ class Command:
     @property
     def rolls_back(self):
         return "rollback" in self.words and "--lift" not in self.words
+
+    @property
+    def is_refused_for_files(self):
+        text = " ".join(self.text.split())
+        return bool(self.code) and ("To deploy these edits" in text or MIXTURE in text)
 
     @property
     def has_changed_services(self):
@@ -202,6 +212,10 @@ class History:
         """Whether a deployment was killed since the last successful full update."""
         self.interrupted_services = set()
         """The services that killed updates have created."""
+        self.files = {name: [] for name in application.SITES}
+        """The commit of each application's last successful deployment, and the failed ones since."""
+        self.settled = {}
+        """For each completely deployed application, the settings of its services."""
         self._tags = tags
         self._is_rolling_back = False
         self._last_targets = []
@@ -225,6 +239,22 @@ class History:
         if "promote" in command.words or "--build" in command.words:
             return False
         return "--keep-images" in command.words or self.has_unfinished_promotion
+
+    def releases_nothing(self, command):
+        """True if a deployment is to leave each application its deployed files."""
+        if {"promote", "--build", "--use-checkout"}.intersection(command.words):
+            return False
+        is_promoted = self.promotion or self.has_unfinished_promotion
+        return bool(is_promoted) or "--keep-images" in command.words
+
+    def may_be_mixed(self, name):
+        """True if an update of an application has failed since its last successful one."""
+        return len(self.files[name]) > 1
+
+    def get_settings(self, command):
+        """Return the settings of a command that reach a service."""
+        keys = [f"{self.stack} {key}" for key in ("level", *application.ENV_FILES)]
+        return [command.commit.get(key) for key in keys]
 
     def must_hold(self, command, source):
         """True if a deployment asks for exactly what a rollback has rejected."""
@@ -390,6 +420,7 @@ class History:
             command = command.select(*command.applications)
         known = set(self.releases)
         self._add_access(command)
+        self._add_files(command)
         kept_images = command.deploys and self.keeps_images(command)
         if command.deploys:
             self._add_deployment(command)
@@ -417,6 +448,20 @@ class History:
                     return
             self.current = self.releases.get(numbers[0]) if numbers else None
 
+    def _add_files(self, command):
+        for name in command.applications:
+            if command.deploys and command.code == 0:
+                self.files[name] = [command.commit]
+                self.settled[name] = self.get_settings(command)
+                if self.was_killed and "pulumi" in command.words:
+                    # releases.md, "Limits": plain Pulumi leaves what a killed update has created.
+                    del self.settled[name]
+            elif command.deploys and not command.is_refused_for_files:
+                self.files[name].append(command.commit)
+                self.settled.pop(name, None)
+            elif "rollback" in command.words:
+                self.settled.pop(name, None)
+
     def _add_access(self, command):
         for site, route in command.after.routes.items():
             for code in command.after.list_codes(site) & _list_web(command.after):
@@ -425,6 +470,8 @@ class History:
                 self.access[code] = route.access if is_released else needed
 
     def _add_deployment(self, command):
+        if command.is_refused_for_files and "promote" in command.words:
+            return
         is_refused = command.code and not command.has_changed_services
         self._is_rolling_back &= bool(is_refused)
         if command.is_killed:

@@ -98,6 +98,31 @@ def _only_proven_migration_runs(command, history):
             yield f"{task} ran after {last}"
 
 
+def _settings_release_nothing(command, history):
+    """Without a new setting, an update that releases nothing changes no deployed service."""
+    if not history.releases_nothing(command) or "--pull" in command.words:
+        return
+    for name in command.applications:
+        own = command.select(name)
+        is_settled = history.settled.get(name) == history.get_settings(command)
+        if is_settled and (
+            own.has_changed_services or own.before.digests != own.after.digests
+        ):
+            yield f"{own.before} became {own.after}"
+
+
+def _edits_wait(command, history):
+    """Only an update that releases nothing keeps the deployed files, and it says so."""
+    app = history.app
+    for name in command.applications:
+        known = history.files[name] if history.releases_nothing(command) else []
+        if name in command.kept and not known:
+            yield f"{name} keeps its files"
+        is_known = any(app.has_same_files(name, one, command.commit) for one in known)
+        if known and not is_known and command.has_changed_services:
+            yield f"{name} got files that were never deployed"
+
+
 def _one_version(command, history):
     """After a success, the services of one source run one version."""
     codes = command.after.list_codes("notes")
@@ -481,7 +506,7 @@ def _promotes_to_other_port(command, history, route, code):
 
 def _needs_retry(command):
     # releases.md, "Limits": a config may be deleted before the removed service that used it.
-    removed = command.before.specs.keys() - command.after.specs.keys()
+    removed = command.before.specs.keys() - command.services
     return any(f"following service: {name}" in command.text for name in removed)
 
 
@@ -534,6 +559,8 @@ def _may_refuse(command, history):
     # secrets.md, "When an env file is missing".
     if any(f"{history.stack} {name}" not in command.commit for name in app.env_files):
         return True
+    if command.is_refused_for_files:
+        return _may_refuse_files(command, history)
     if "promote" in command.words and _may_refuse_promotion(command, history):
         return True
     if command.is_partial and _needs_full_update(command, history):
@@ -548,6 +575,18 @@ def _may_refuse(command, history):
         return bool(services - (known.specs.keys() & command.before.specs.keys()))
     promotion = history.find_promotion(command)
     return promotion and services - set(application.list_services(promotion.commit))
+
+
+def _may_refuse_files(command, history):
+    # releases.md, "Bring a change to production": `promote` needs the release's files.
+    if "promote" in command.words:
+        return not command.promoted or not all(
+            history.app.has_same_files(name, command.promoted.commit, command.commit)
+            for name in application.SITES
+        )
+    # releases.md, "When the deployed files are unavailable".
+    is_mixed = any(map(history.may_be_mixed, command.applications))
+    return is_mixed and history.releases_nothing(command)
 
 
 def _needs_full_update(command, history):
@@ -616,6 +655,8 @@ def _list_unrestored(command, release, name):
 
 
 _DEPLOYMENT = (
+    _settings_release_nothing,
+    _edits_wait,
     _rejected_stays_away,
     _rejected_is_not_promoted,
     _only_promoted_images,
@@ -638,6 +679,7 @@ _SUCCESS = (
 )
 _FAILURE = (_good_commit_deploys, _previous_version_serves, _route_follows_code)
 _RECOVERY = (
+    _edits_wait,
     _swarm_is_recovered,
     _same_code_runs,
     _only_proven_migration_runs,

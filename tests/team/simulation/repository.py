@@ -3,6 +3,7 @@
 import dataclasses
 import functools
 import itertools
+import shlex
 
 from azure_swarm.providers.swarm.types import keys
 from tests.team.simulation import application
@@ -16,7 +17,7 @@ class Repository:
         """The commits, the oldest first. Each has its position as `number`."""
         self._app = app
         self._commits = {}
-        self._hashes = []
+        self._hashes = {}
         self._jobs = itertools.count(1)
 
         commit = app.make_first_commit()
@@ -49,33 +50,40 @@ class Repository:
 
     def find_commit(self, prefix):
         """Return the commit whose hash begins with a prefix."""
-        (number,) = [
-            number for number, one in enumerate(self._hashes) if one.startswith(prefix)
-        ]
-        return self.main[number]
+        (name,) = [one for one in self._hashes if one.startswith(prefix)]
+        return self._hashes[name]
 
-    def check_out(self, commit, stack):
-        """Return a new clone at a commit, with the current settings of a stack."""
-        clone = self.pull("ci")
-        clone.git("checkout", self._hashes[commit["number"]])
-        clone.git("checkout", "main", "--", f"deploy/Pulumi.{stack}.yaml")
-        self._commits[clone.name] = commit | application.select(self.head, stack)
-        return clone
+    def restore(self, checkout, command):
+        """Run a `git restore` that a refusal has printed, in a clone that is not used again."""
+        _, *words = shlex.split(command)
+        checkout.git(*words)
+        source = self.find_commit(words[1].removeprefix("--source="))
+        name = "blog" if "blog/" in command else "notes"
+        own = self._commits[checkout.name]
+        self._commits[checkout.name] = application.replace_files(own, name, source)
+
+    def write_files(self, checkout, name, other):
+        """Give an application the files of another commit, in a clone that is not used again."""
+        commit = application.replace_files(self._commits[checkout.name], name, other)
+        self._write(checkout, commit)
+        self._hashes[checkout.commit()] = self._commits[checkout.name] = commit
+
+    def _write(self, checkout, commit):
+        checkout.compose(**self._app.make_compose(commit))
+        for name, text in self._app.make_files(commit).items():
+            checkout.write(name, text)
 
     def push(self, laptop, commit):
         """Write a commit's files, and make it the head of main."""
-        laptop.compose(**self._app.make_compose(commit))
-        for name, text in self._app.make_files(commit).items():
-            laptop.write(name, text)
+        self._write(laptop, commit)
         for stack in application.STACKS:
             people = ["ada", commit[f"{stack} colleague"]]
             operators = {name: _create_key(name) for name in people}
             settings = self._app.make_settings(commit, stack)
             laptop.set(stack, operators=operators, **settings)
-        self._hashes.append(laptop.commit())
         self._origin = laptop
         self.main.append(commit | {"number": len(self.main)})
-        self._commits[laptop.name] = self.head
+        self._hashes[laptop.commit()] = self._commits[laptop.name] = self.head
 
     def _clone(self, name):
         self._commits[name] = self.head

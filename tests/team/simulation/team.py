@@ -5,6 +5,7 @@ import re
 from unittest import mock
 
 from azure_swarm.operate.health import endpoints, site_probes
+from azure_swarm.releases import requests
 from tests.team.model import kills
 from tests.team.simulation import application, history, invariants, repository, swarms
 
@@ -12,7 +13,8 @@ _IMPORT = re.compile(r"azure-swarm (env import[^'`\n]*?) --cloud azure")
 _ADVICE = re.compile(
     r"(?:[Rr]un\s+'|\n> )azure-swarm ((?:up|promote|rollback)\b[^'\n]*)"
 )
-_DEPLOYED = re.compile(r"The deployed commit is (\w+)")
+_RESTORE = re.compile(r"first run '(git restore [^']*)'\. To deploy")
+_KEPT = re.compile(r"Application '(\w+)' keeps its deployed files of commit (\w+)")
 _PROMOTING = re.compile(r"Promoting release (\d+)")
 _ADVICE_WORKS = "The advice after a failure leads to one complete release."
 _SIGNALS = 128
@@ -183,19 +185,28 @@ class Team:
         watcher = self.swarms[event.stack]
         if not past.good or watcher.has_locked_table:
             return False
-        listing = self._open(event).must(f"releases -s {event.stack}").text
-        commit = self.repository.find_commit(_DEPLOYED.search(listing)[1])
-        if not past.can_recover_with(commit):
+        if not all(map(past.can_recover_with, past.files["notes"])):
             return False
 
         self._tell(f"the swarm of {event.stack} is lost")
-        checkout = self.repository.check_out(commit, event.stack)
+        checkout = self.repository.pull("ci")
         lost = watcher.now
         watcher.lose(event.stack)
         checkout.must(f"refresh --force --yes -s {event.stack}")
-        command = self._run(event, "up --keep-images --yes", checkout, lost)
+        line = "up --keep-images --yes"
+        if any(map(past.may_be_mixed, application.SITES)):
+            preview = checkout.run(f"preview --keep-images -s {event.stack}")
+            if history.MIXTURE in _unwrap(preview.text):
+                self._restore_all(checkout, past)
+                line += " --use-checkout"
+        command = self._run(event, line, checkout, lost)
         self._last_deployments[event.stack] = command
         return True
+
+    def _restore_all(self, checkout, past):
+        """Give a clone the files of each application's last successful deployment."""
+        for name in application.SITES:
+            self.repository.write_files(checkout, name, past.files[name][0])
 
     def follow_advice(self, event):
         """Run the commands that a failed deployment printed, or those that `status` prints."""
@@ -223,7 +234,10 @@ class Team:
                 self._deploy(Event("up"), "up --yes")
             # releases.md, "Limits": a rollback does not change a service that is newer.
             was_partial = self._histories[event.stack].has_newer_service
-            command = self._deploy(event, f"{line} --yes")
+            # The files of main may be those that test has rolled back, and CI restores others.
+            is_held = line.startswith("promote") and self._histories["test"].rollbacks
+            retry = dataclasses.replace(event, actor="ci") if is_held else event
+            command = self._deploy(retry, f"{line} --yes")
             codes = command.after.list_codes("notes")
             is_partial = command.rolls_back and (
                 command.has_changed_services or was_partial
@@ -248,12 +262,26 @@ class Team:
         return True
 
     def _deploy(self, event, line):
-        """Run a deployment. If it asks for the env files, import them and repeat it."""
-        command = self._run(event, line)
-        if command.code and (advice := _IMPORT.findall(command.text)):
-            for advised in dict.fromkeys(advice):
-                self._import(event, advised)
-            command = self._run(dataclasses.replace(event, is_stale=False), line)
+        """Run a deployment. If it asks for the env files, import them and repeat it.
+
+        If it refuses the checkout's files, CI restores them for a promotion. Others insist.
+        """
+        checkout = self._open(event)
+        command = self._run(event, line, checkout)
+        for _ in range(len(application.SITES) + 1):
+            restore = _RESTORE.search(_unwrap(command.text))
+            if command.code and (advice := _IMPORT.findall(command.text)):
+                for advised in dict.fromkeys(advice):
+                    self._import(event, advised)
+                checkout = self.repository.pull(event.actor)
+            elif not command.is_refused_for_files:
+                break
+            elif event.actor == "ci" and "promote" in line:
+                self._tell("ci restores the files of the release")
+                self.repository.restore(checkout, restore[1])
+            else:
+                line += " --use-checkout"
+            command = self._run(event, line, checkout)
         self._last_deployments[event.stack] = command
         return command
 
@@ -321,12 +349,23 @@ class Team:
         watcher = self.swarms[event.stack]
         line = " ".join(command.words)
         checkout.builds.clear()
+        preview = ""
+        if event.kill is not None and command.deploys and "promote" not in line:
+            # A killed command has no output that shows which files it has kept.
+            options = re.sub(r"^(pulumi )?up|--yes|--skip-preview", "", line)
+            preview = checkout.run(f"preview {options}").text
         with kills.Kill(lambda: _is_due(event.kill, command)) as kill:
             if line.startswith("pulumi "):
-                result = checkout.pulumi(line.removeprefix("pulumi "))
+                result = _run_pulumi(checkout, line.removeprefix("pulumi "))
             else:
                 result = checkout.run(line)
 
+        announcement = preview if kill.has_happened else result.text
+        for name, prefix in _KEPT.findall(_unwrap(announcement)):
+            command.kept[name] = self.repository.find_commit(prefix)
+            command.commit = application.replace_files(
+                command.commit, name, command.kept[name]
+            )
         if kill.has_happened:
             command.is_killed = True
             watcher.prolong_migrations(2 * _SECONDS_TO_NOTICE)
@@ -366,8 +405,21 @@ class Team:
         self.violations.setdefault(invariant, command.text)
 
 
+def _run_pulumi(checkout, line):
+    """Run plain Pulumi, which has a variable in place of `--use-checkout`."""
+    variables = {requests.USE_CHECKOUT: "1"} if "--use-checkout" in line else {}
+    with mock.patch.dict(checkout.variables, variables):
+        return checkout.pulumi(line.replace(" --use-checkout", ""))
+
+
+def _unwrap(text):
+    return " ".join(text.split())
+
+
 def _list_advice(text):
     """List the advised commands. A rollback comes first, because it would undo the fix."""
+    # The warning about edits that wait offers a choice, and is no way out of a failure.
+    text = re.sub(r"running\s+images,\s+run\s+'[^']*'", "", text)
     lines = dict.fromkeys(_ADVICE.findall(text))
     return sorted(lines, key=lambda line: not line.startswith("rollback"))
 

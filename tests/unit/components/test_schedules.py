@@ -7,6 +7,7 @@ import pytest
 from azure_swarm.components import inputs, last_update, options
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import applications, compose_stack
+from azure_swarm.components.swarm.loading import loader
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.engine_api import automation
 from azure_swarm.releases import record, updates
@@ -30,7 +31,7 @@ def _read(file, **host_options):
         _PLAN,
         hosts,
         updates.Update(record.Record()),
-        allow_outside=False,
+        loader.Settings(),
         site_options=built_in.SiteOptions(),
     )
 

@@ -150,7 +150,10 @@ def test_a_reason_gets_a_complete_message_in_every_case(reason):
         explainer = explanations.Explainer(situation.update, first, hints.Hints())
         for name, plan in final.items():
             if (subject := plan.reasons.get(reason)) is not None:
-                message = explainer.explain(situation.services[name], reason, subject)
+                service = situation.services[name]
+                message = explainer.explain(service, reason, subject)
+                if reason is plans.Reason.ROLLBACK_CONTINUES:
+                    (message,) = explainer.explain_rollbacks([service])
                 messages.append((message, subject or name))
 
     assert messages

@@ -1,0 +1,1 @@
+"""Loads the applications of a cluster, from the checkout or from their deployed files."""

@@ -1,0 +1,176 @@
+"""Chooses between an application's deployed files and the checkout.
+
+The result depends on the previous state (docs/adr/releases.md).
+"""
+
+import dataclasses
+import os
+import pathlib
+from collections.abc import Mapping, Sequence
+
+import pulumi
+
+from azure_swarm import compose, defaults, hints, wording
+from azure_swarm.components import inputs, stack_hints
+from azure_swarm.compose import env_sources, file_trees
+from azure_swarm.releases import (
+    deployed_files,
+    file_changes,
+    origins,
+    record,
+    requests,
+    updates,
+)
+
+
+class ApplicationFiles:
+    """The files from which one update reads an application.
+
+    If the update releases nothing, edits cause a warning, or a `ComponentError` if the deployed
+    files are needed and unavailable.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        paths: Sequence[str],
+        update: updates.Update,
+        rules: defaults.Defaults,
+        env_files: Mapping[str, str] | None,
+    ) -> None:
+        self._name = name
+        self._update = update
+        self._rules = rules
+        self._env_files = env_files
+        self._here = pathlib.Path.cwd()
+        self._deployed = update.record.files.get(name)
+        self.listed = paths
+        """The compose files that the program lists."""
+        self.paths = paths
+        """The compose files to read."""
+        self.stored = env_sources.StoredFiles(env_files)
+        """The stack's env files, and the tree that has all other files."""
+        self.waiting: list[str] = []
+        """The checkout's edited files, which this update does not deploy."""
+        self.origin = origins.Origin()
+        """The commit of the deployed files, if edits wait."""
+        if self._deployed and update.releases_nothing:
+            self._choose(self._deployed)
+
+    def _choose(self, deployed: deployed_files.DeployedFiles) -> None:
+        changed = file_changes.list_changed(deployed.origin, self._here)
+        # An env file that the stack stores now has become a setting.
+        imported = [one for one in changed if pathlib.Path(one) in self.stored]
+        edited = [one for one in changed if one not in imported]
+        if deployed.is_mixed:
+            self._report_mixture(deployed.origin, edited)
+            return
+        if not deployed.origin.files:
+            self._warn_of_unknown()
+            return
+
+        named = list(map(os.path.relpath, self.listed))
+        if named != list(deployed.named):
+            edited = sorted({*edited, *({*named} ^ {*deployed.named} or named)})
+        if not (deployed.archive and self._rules.keeps_deployed_files):
+            cause = f"they have more than {deployed_files.MOST_MIB} MiB"
+            self._report_edits(deployed.origin, edited, cause)
+            return
+
+        # An env file that was committed since must not be read from the checkout.
+        added = [
+            one
+            for one in changed
+            if deployed.origin.mounted.get(one) == file_changes.UNCOMMITTED
+        ]
+        self._refuse_imported(
+            deployed.origin, [one for one in imported if one not in added]
+        )
+        tree = file_trees.Tree(deployed.archive, hidden=added)
+        self.stored = env_sources.StoredFiles(self._env_files, tree=tree)
+        if edited:
+            self.paths = deployed.named
+            self.origin = deployed.origin
+            self.waiting = file_changes.show(edited, self._here)
+            kept = dataclasses.replace(deployed, waiting=self.waiting)
+            pulumi.warn(kept.describe_waiting(self._name, self.advise_using_checkout()))
+
+    def check_unrecorded(self, project: compose.Project) -> None:
+        """Report the edits of a loaded project that an older azure-swarm has deployed last."""
+        stored = self._update.record
+        is_deployed = self._name in record.list_applications(stored.services)
+        if self._deployed or not (is_deployed and self._update.releases_nothing):
+            return
+        origin, edited = file_changes.estimate_changed(stored, project)
+        if edited is None:
+            self._warn_of_unknown()
+        else:
+            self._report_edits(origin, edited, "an older azure-swarm has deployed them")
+
+    def _report_edits(
+        self, origin: origins.Origin, edited: Sequence[str], cause: str
+    ) -> None:
+        """Refuse edits that cannot wait because of a `cause`. With older defaults, warn."""
+        if not edited:
+            return
+        fact = (
+            f"This checkout differs from the deployed files of application '{self._name}' "
+            f"in {', '.join(file_changes.show(edited, self._here))}."
+        )
+        restore = file_changes.advise_restoring(origin, edited, self._here)
+        if self._rules.keeps_deployed_files:
+            raise inputs.ComponentError(
+                f"{fact} The deployed files are not stored, because {cause}. To change only "
+                f"settings, first {restore}. To deploy these edits with the running images, "
+                f"{self.advise_using_checkout()}."
+            )
+        pulumi.warn(
+            f"{fact} This update deploys these edits with the running images. To change only "
+            f"settings, first {restore}. With {wording.spell(defaults.SETTING)} 3, such edits "
+            "wait for their release."
+        )
+
+    def _report_mixture(self, origin: origins.Origin, edited: Sequence[str]) -> None:
+        """Let the user choose the files, because no set suits all services. Older defaults warn."""
+        text = (
+            f"An unfinished update has changed only some services of application '{self._name}', "
+            "so no set of its files suits all of them."
+        )
+        if edited:
+            restore = file_changes.advise_restoring(origin, edited, self._here)
+            text += f" For the files from before that update, first {restore}."
+        if not self._rules.keeps_deployed_files:
+            pulumi.warn(
+                f"{text} This update deploys the checkout's files with the running images."
+            )
+            return
+        raise inputs.ComponentError(
+            f"{text} To deploy the checkout's files with the running images, "
+            f"{self.advise_using_checkout()}, and check its preview."
+        )
+
+    def _refuse_imported(self, origin: origins.Origin, imported: Sequence[str]) -> None:
+        """Refuse committed env files that the stack may have imported with unreleased entries."""
+        if edited := list(filter(os.path.isfile, imported)):
+            restore = file_changes.advise_restoring(origin, edited, self._here)
+            raise inputs.ComponentError(
+                f"The stack now stores {', '.join(file_changes.show(edited, self._here))}, whose "
+                f"committed version has changed since application '{self._name}' was deployed. "
+                f"To leave out these unreleased entries, first {restore}. Then repeat "
+                f"'{stack_hints.make().env('import')}' and your own changes."
+            )
+
+    def _warn_of_unknown(self) -> None:
+        if self._rules.keeps_deployed_files:
+            pulumi.warn(
+                f"The deployed files of application '{self._name}' are unknown, so this update "
+                "deploys the checkout's compose files and mounted files with the running "
+                "images. Check that the preview changes only what you expect."
+            )
+
+    def advise_using_checkout(self) -> str:
+        """Return a clause on how to repeat this update with the checkout's files."""
+        if hints.VARIABLE not in os.environ:
+            return f"run '{requests.USE_CHECKOUT}=1 pulumi up -s {pulumi.get_stack()}'"
+        with_checkout = dataclasses.replace(self._update.request, use_checkout=True)
+        return f"run '{with_checkout.make_command(stack_hints.make())}'"
