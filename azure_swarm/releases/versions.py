@@ -139,6 +139,13 @@ class Version:
         """List the commands, variables and configs that differ."""
         return set(self.list_changes(other)) - {*_OTHER_PARTS.values(), BACKEND_PORT}
 
+    def list_lost_variables(self, earlier: "Version") -> list[str]:
+        """List the variables that an earlier version has, and this version does not have."""
+        lost = earlier.hashes.keys() - self.hashes.keys() if self.hashes else ()
+        return sorted(
+            part.removeprefix(_VARIABLE) for part in lost if part.startswith(_VARIABLE)
+        )
+
     def renew_ids(self, lost: "Version", recreated: "Version") -> "Version":
         """Return this version with the networks and secrets that a new swarm has recreated.
 

@@ -152,7 +152,13 @@ def check_running_update(observation: Observation) -> list[Finding]:
 def check_last_update(observation: Observation) -> list[Finding]:
     """Report that the last update has made no release, even if all services work."""
     live = observation.releases
-    if live.failed:
+    command = live.command
+    if live.rolling_back:
+        names = messages.join_names(live.rolling_back)
+        what = f"The rollback of {names} is running, or has not finished."
+        why = "If somebody is rolling back, wait. Otherwise, repeat the rollback."
+        command = observation.commands.make("rollback")
+    elif live.failed:
         what = f"The last update failed to deploy {messages.join_names(live.failed)}."
         why = "Fix or revert the change, and repeat the update with the same options."
     elif live.unreleased:
@@ -162,4 +168,4 @@ def check_last_update(observation: Observation) -> list[Finding]:
     else:
         return []
     about = list(map(causes.spec, [*live.failed, *live.unreleased]))
-    return [Finding(what, why, live.command, about=about)]
+    return [Finding(what, why, command, about=about)]

@@ -1,5 +1,6 @@
 """Derives the verdict on a stack from the checks, without I/O. Every command prints it."""
 
+import collections
 import dataclasses
 from collections.abc import Sequence
 from typing import Any
@@ -73,6 +74,7 @@ class Verdict:
                 name: _report_release(releases[name], name) for name in releases
             },
             "modified": self.live.modified,
+            "remainders": self.live.remainders,
             "deployed_with": self.live.deployed_with or None,
             "url": self.url or None,
         }
@@ -80,7 +82,15 @@ class Verdict:
     def describe_release(self) -> str:
         """Name the running releases, and the services that differ from them."""
         if release := self.live.common:
-            text = f"Release {release.number}, commit {release.title}"
+            # An application with a rolled-back service may run the code of two commits.
+            mixed = record.list_applications(self.live.remainders)
+            known = {
+                one: release.applications[one]
+                for one in release.applications
+                if one not in mixed
+            }
+            title = dataclasses.replace(release, applications=known).title
+            text = f"Release {release.number}, commit {title}"
         elif self.live.by_application:
             text = "Releases " + " and ".join(
                 f"{release.number} ({name}, commit {release.get_origin(name).title})"
@@ -88,9 +98,16 @@ class Verdict:
             )
         else:
             return "Release unknown"
+        by_difference = collections.defaultdict(list)
+        for name, difference in self.live.remainders.items():
+            by_difference[difference].append(name)
+        exceptions = [
+            f"{messages.join_names(names)} ({difference})"
+            for difference, names in by_difference.items()
+        ]
         if self.live.modified:
-            text += f", except for {messages.join_names(self.live.modified)}"
-        return text
+            exceptions.append(messages.join_names(self.live.modified))
+        return f"{text}, except for {' and '.join(exceptions)}" if exceptions else text
 
 
 def make(observation: Observation) -> Verdict:

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from azure_swarm.operate.releases import rollback_plans, surveys
 from azure_swarm.operate.stack import pulumi_cli, release_state
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.releases import record
+from azure_swarm.releases import record, versions
 
 
 @dataclasses.dataclass(frozen=True)
@@ -32,6 +32,10 @@ class LiveReleases:
     """The services that still have the image of an update that made no release."""
     command: str = ""
     """The command that deploys a complete release."""
+    remainders: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """For each service that a rollback has left different from its release, the difference."""
+    rolling_back: Sequence[str] = ()
+    """The services whose rollback has started, but not finished."""
 
     def runs_first_release(self, service: str) -> bool:
         """True if a service runs its application's first release, which no rollback can undo."""
@@ -48,14 +52,20 @@ def read(stack: Stack, survey: surveys.Survey) -> LiveReleases:
     common = stored.find_running()
 
     by_application = {}
+    remainders: dict[str, str] = {}
     modified = set(planner.list_deviating())
     for name in record.list_applications(stored.services):
         if release := common or stored.find_current(name):
             by_application[name] = release
             # A rollback does not recreate a service that was removed or renamed.
             modified |= record.select(release.services, name).keys() - planner.running
+            remainders |= _describe_remainders(planner, release, name)
 
-    failed = _list_failed(stack, stored)
+    entries = planner.entries
+    rolling_back = [
+        one for one in sorted(entries) if release_state.is_rolling_back(entries[one])
+    ]
+    failed = _list_failed(stack, stored, rolling_back)
     return LiveReleases(
         common,
         by_application,
@@ -65,7 +75,36 @@ def read(stack: Stack, survey: surveys.Survey) -> LiveReleases:
         deployed_with=stored.deployed_with,
         unreleased=[] if failed else _list_unreleased(stored, sorted(modified)),
         command=stored.suggest_deployment(stack.hints),
+        remainders={
+            one: remainders[one] for one in sorted(remainders.keys() - modified)
+        },
+        rolling_back=rolling_back,
     )
+
+
+def _describe_remainders(
+    planner: rollback_plans.Planner, release: record.Release, application: str
+) -> dict[str, str]:
+    """Say how the services of an application differ from a release because of a rollback."""
+    stored = planner.record
+    remainders = {}
+    for name, running in record.select(planner.running, application).items():
+        hold = stored.holds.get(name)
+        if planner.is_one_off(name):
+            continue
+        parts = []
+        if hold and hold.release != release.number:
+            parts.append(f"rolled back to release {hold.release}")
+        elif name not in release.services:
+            parts.append("added by a later release")
+        target = (
+            hold.target if hold else release.services.get(name, versions.Version(""))
+        )
+        if lost := running.list_lost_variables(target):
+            parts.append(f"missing {', '.join(lost)}")
+        if parts:
+            remainders[name] = " and ".join(parts)
+    return remainders
 
 
 def _list_unreleased(stored: record.Record, modified: Sequence[str]) -> Sequence[str]:
@@ -77,15 +116,14 @@ def _list_unreleased(stored: record.Record, modified: Sequence[str]) -> Sequence
     return [name for name in stored.list_unreleased() if name in modified]
 
 
-def _list_failed(stack: Stack, stored: record.Record) -> list[str]:
+def _list_failed(
+    stack: Stack, stored: record.Record, rolling_back: list[str]
+) -> list[str]:
     failed = sorted({*stored.failed, *stack.swarm.incomplete})
     applications = set(map(record.get_application, failed))
     if applications and applications <= stored.rolled_back.keys():
         # Only Pulumi's history shows whether the rollback came after the failure.
         last_run = next(pulumi_cli.read_history(stack.pulumi), {})
         if last_run.get("result") != "failed":
-            entries = release_state.index_services(stack.export)
-            return [
-                name for name in entries if release_state.is_rolling_back(entries[name])
-            ]
+            return rolling_back
     return failed
