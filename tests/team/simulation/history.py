@@ -453,8 +453,10 @@ class History:
             if command.deploys and command.code == 0:
                 self.files[name] = [command.commit]
                 self.settled[name] = self.get_settings(command)
-                if self.was_killed and "pulumi" in command.words:
-                    # releases.md, "Limits": plain Pulumi leaves what a killed update has created.
+                # releases.md, "Limits": plain Pulumi leaves what a killed update has created,
+                # and a later update rolls back a service that the rejected release has added.
+                has_leftovers = self.was_killed and "pulumi" in command.words
+                if has_leftovers or len(command.after.list_codes(name)) > 1:
                     del self.settled[name]
             elif command.deploys and not command.is_refused_for_files:
                 self.files[name].append(command.commit)

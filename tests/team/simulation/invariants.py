@@ -580,8 +580,13 @@ def _may_refuse(command, history):
 def _may_refuse_files(command, history):
     # releases.md, "Bring a change to production": `promote` needs the release's files.
     if "promote" in command.words:
-        return not command.promoted or not all(
-            history.app.has_same_files(name, command.promoted.commit, command.commit)
+        release = command.promoted
+        if release is None:
+            return True
+        # A release has an older blog after its rollback, or after `up notes`.
+        tag = history.app.get_code(command.commit, "blog")
+        return not release.get_version("blog").code.startswith(f"{tag}=") or not all(
+            history.app.has_same_files(name, release.commit, command.commit)
             for name in application.SITES
         )
     # releases.md, "When the deployed files are unavailable".
