@@ -234,10 +234,11 @@ class Team:
                 self._deploy(Event("up"), "up --yes")
             # releases.md, "Limits": a rollback does not change a service that is newer.
             was_partial = self._histories[event.stack].has_newer_service
-            # The files of main may be those that test has rolled back, and CI restores others.
-            is_held = line.startswith("promote") and self._histories["test"].rollbacks
-            retry = dataclasses.replace(event, actor="ci") if is_held else event
-            command = self._deploy(retry, f"{line} --yes")
+            command = self._deploy(event, f"{line} --yes")
+            # releases.md, "Bring a change to production": `promote` refuses what test has
+            # rolled back. An invariant checks that it may.
+            if "a version that stack test has rolled back" in command.text:
+                break
             codes = command.after.list_codes("notes")
             is_partial = command.rolls_back and (
                 command.has_changed_services or was_partial
