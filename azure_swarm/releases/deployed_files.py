@@ -26,10 +26,6 @@ class DeployedFiles:
     waiting: Sequence[str] = ()
     """The edited files of its checkout that the last update has not deployed."""
 
-    def has_files_of(self, other: origins.Origin) -> bool:
-        """True if an origin has the same paths with the same contents."""
-        return (self.origin.files, self.origin.mounted) == (other.files, other.mounted)
-
     def describe_waiting(self, application: str, way: str) -> str:
         """Return the message about the edits that wait. `way` is a clause such as "run 'up'"."""
         commit = f" of commit {self.origin.title}" if self.origin.commit else ""

@@ -32,6 +32,10 @@ class Origin:
         """The short commit, as `git describe --dirty` writes it."""
         return (self.commit[:10] or "unknown") + ("-dirty" if self.dirty else "")
 
+    def has_files_of(self, other: "Origin") -> bool:
+        """True if another origin has the same paths with the same contents."""
+        return (self.files, self.mounted) == (other.files, other.mounted)
+
     def matches_files(self, project: pathlib.Path) -> bool:
         """True unless a recorded compose file has changed in a project's checkout."""
         paths = [project / path for path in self.files]

@@ -146,7 +146,9 @@ def _note_files(outcome: Outcome, stored: record.Record) -> None:
     affected &= set(record.list_applications(stored.services))
     for name in outcome.files:
         files = _find_commit(outcome, name)
-        is_same = name in stored.files and files.has_files_of(stored.files[name].origin)
+        is_same = name in stored.files and files.origin.has_files_of(
+            stored.files[name].origin
+        )
         if name not in failed:
             stored.files[name] = files
         elif name in affected and not is_same:
@@ -166,7 +168,11 @@ def _find_commit(outcome: Outcome, application: str) -> deployed_files.DeployedF
     if application in before.files:
         known.append(before.files[application].origin)
     for origin in known:
-        if files.origin.dirty and not origin.dirty and files.has_files_of(origin):
+        if (
+            files.origin.dirty
+            and not origin.dirty
+            and files.origin.has_files_of(origin)
+        ):
             commit = origin.files_commit or origin.commit
             committed = dataclasses.replace(files.origin, commit=commit, dirty=False)
             return dataclasses.replace(files, origin=committed)

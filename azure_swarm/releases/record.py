@@ -420,8 +420,7 @@ class Record:
             return
         files = dict(release.later_files)
         mounted = dict(release.later_mounted)
-        origin = release.get_origin(application)
-        if (checkout.files, checkout.mounted) != (origin.files, origin.mounted):
+        if not checkout.has_files_of(release.get_origin(application)):
             files[application] = checkout.files
             mounted[application] = checkout.mounted
         held = [name for name in release.held if get_application(name) != application]

@@ -57,6 +57,11 @@ class Request:
             USE_CHECKOUT=self.use_checkout,
         )
 
+    def advise_using_checkout(self, commands: hints.Hints) -> str:
+        """Return a clause on how to repeat this request with the checkout's files."""
+        repeated = dataclasses.replace(self, use_checkout=True)
+        return f"run '{repeated.make_command(commands)}'"
+
     @contextlib.contextmanager
     def publish(self) -> Iterator[None]:
         """Pass these options to child processes in an environment variable, within the block."""

@@ -118,8 +118,7 @@ def _conclude_update(stack: Stack, report: pulumi_cli.Report) -> list[str]:
 
 def _show_waiting_edits(stack: Stack, request: requests.Request) -> None:
     """Complete the verdict with the checkout's edits that the update has not deployed."""
-    with_checkout = dataclasses.replace(request, use_checkout=True)
-    way = f"run '{with_checkout.make_command(stack.hints)}'"
+    way = request.advise_using_checkout(stack.hints)
     for cluster in stack.list_chosen():
         # The verdict has reported a record that cannot be read.
         with contextlib.suppress(operate.ToolError):

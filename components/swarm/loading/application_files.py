@@ -172,5 +172,4 @@ class ApplicationFiles:
         """Return a clause on how to repeat this update with the checkout's files."""
         if hints.VARIABLE not in os.environ:
             return f"run '{requests.USE_CHECKOUT}=1 pulumi up -s {pulumi.get_stack()}'"
-        with_checkout = dataclasses.replace(self._update.request, use_checkout=True)
-        return f"run '{with_checkout.make_command(stack_hints.make())}'"
+        return self._update.request.advise_using_checkout(stack_hints.make())

@@ -6,6 +6,7 @@ from unittest import mock
 
 from azure_swarm.operate.health import endpoints, site_probes
 from azure_swarm.releases import requests
+from tests.team import ahead
 from tests.team.model import kills
 from tests.team.simulation import application, history, invariants, repository, swarms
 
@@ -196,7 +197,7 @@ class Team:
         line = "up --keep-images --yes"
         if any(map(past.may_be_mixed, application.SITES)):
             preview = checkout.run(f"preview --keep-images -s {event.stack}")
-            if history.MIXTURE in _unwrap(preview.text):
+            if history.MIXTURE in ahead.unwrap(preview.text):
                 self._restore_all(checkout, past)
                 line += " --use-checkout"
         command = self._run(event, line, checkout, lost)
@@ -270,7 +271,7 @@ class Team:
         checkout = self._open(event)
         command = self._run(event, line, checkout)
         for _ in range(len(application.SITES) + 1):
-            restore = _RESTORE.search(_unwrap(command.text))
+            restore = _RESTORE.search(ahead.unwrap(command.text))
             if command.code and (advice := _IMPORT.findall(command.text)):
                 for advised in dict.fromkeys(advice):
                     self._import(event, advised)
@@ -362,7 +363,7 @@ class Team:
                 result = checkout.run(line)
 
         announcement = preview if kill.has_happened else result.text
-        for name, prefix in _KEPT.findall(_unwrap(announcement)):
+        for name, prefix in _KEPT.findall(ahead.unwrap(announcement)):
             command.kept[name] = self.repository.find_commit(prefix)
             command.commit = application.replace_files(
                 command.commit, name, command.kept[name]
@@ -411,10 +412,6 @@ def _run_pulumi(checkout, line):
     variables = {requests.USE_CHECKOUT: "1"} if "--use-checkout" in line else {}
     with mock.patch.dict(checkout.variables, variables):
         return checkout.pulumi(line.replace(" --use-checkout", ""))
-
-
-def _unwrap(text):
-    return " ".join(text.split())
 
 
 def _list_advice(text):
