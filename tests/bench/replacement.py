@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 _READY = "-ready"
-_TRAFFIC = "stop traffic"
+_TRAFFIC = "leaving the load balancer"
 # The keys of the events at the start and at the end of an operation.
 _STARTED = "resourcePreEvent"
 _ENDED = "resOutputsEvent"

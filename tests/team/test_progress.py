@@ -10,6 +10,7 @@ import signal
 
 import pytest
 
+from azure_swarm.operate import terminal
 from tests import tmux
 from tests.team import checkouts
 from tests.team.lab import WEB
@@ -106,3 +107,23 @@ def test_a_release_takes_at_most_twenty_lines_with_its_plan(fast_lab, up):
     assert code == 0
     # The lab skips the table of URLs, which takes two lines.
     assert len(release.splitlines()) + 2 <= 20
+
+
+def test_a_job_has_its_own_label(fast_lab):
+    job = {"image": "box:1", "entrypoint": ["exit 0"], "restart": "no"}
+    ada = fast_lab.start({**SERVICES, "buckets": job})
+
+    created = ada.must("up --yes")
+
+    assert "Job       notes_buckets: deployed" in created.text
+    assert "Rollout   notes_buckets" not in created.text
+
+
+def test_init_wraps_its_text_on_a_terminal(fast_lab, monkeypatch):
+    ada = fast_lab.start(SERVICES)
+    monkeypatch.setattr(terminal, "is_interactive", lambda: True)
+    ada.variables["COLUMNS"] = "60"
+
+    repeated = ada.must("init --location swedencentral", cloud=None)
+
+    assert "\n  To release without downtime, see\n  docs/" in repeated.text

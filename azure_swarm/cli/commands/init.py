@@ -63,7 +63,7 @@ def run(
     terminal.show(f"Project {report.name} in {report.location}")
     for title, lines in sections.items():
         if lines:
-            terminal.show("\n  ".join([f"\n{title}:", *lines]))
+            terminal.say("\n  ".join([f"\n{title}:", *lines]))
     return 0
 
 

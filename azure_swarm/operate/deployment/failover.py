@@ -7,6 +7,7 @@ steps as in `up`.
 
 import dataclasses
 import functools
+import time
 from collections.abc import Sequence
 from typing import Any
 
@@ -25,6 +26,7 @@ from azure_swarm.engine_api import (
 from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import repairs
+from azure_swarm.operate.display import screen
 from azure_swarm.operate.hosts import data_guard, outage
 from azure_swarm.operate.stack import state, storage_state
 from azure_swarm.operate.stacks import Stack
@@ -92,9 +94,16 @@ class Failover:
         self._starting = starting
         self._machines = state.list_machines(stack.export)
         self._zones = {node["name"]: node["zone"] for node in stack.outputs["nodes"]}
+        started = time.monotonic()
+
         # The cache prints each line of progress once, although polling loops repeat it.
-        log = functools.cache(terminal.log)
-        self._context = kit.Context("recover", "", 0, log, log, log)
+        @functools.cache
+        def log(text: str) -> None:
+            elapsed = time.monotonic() - started
+            terminal.log(str(screen.Row("Data disk", f"{text} ({elapsed:.0f} s)")))
+
+        note = functools.cache(terminal.log)
+        self._context = kit.Context("recover", "", 0, log, note, note)
 
     @property
     def _attachment(self) -> dict[str, Any]:

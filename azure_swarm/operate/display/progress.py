@@ -4,6 +4,7 @@ import collections
 import time
 
 from azure_swarm.arm import catalogue
+from azure_swarm.engine_api import Service, automation, one_off_jobs
 from azure_swarm.operate.display import screen, tokens
 from azure_swarm.operate.stack import events, pulumi_cli, state
 
@@ -70,6 +71,8 @@ class Progress:
     def _begin(self, step: events.Step) -> None:
         if step.token in _STAGES:
             label, _ = _STAGES[step.token]
+            if step.token == tokens.SERVICE and _is_job(step):
+                label = "Job"
             lines = _BUILD_LINES if step.token == tokens.BUILD else 1
             activity = _start(label, tokens.get_subject(step), lines)
         else:
@@ -86,6 +89,12 @@ class Progress:
 def _start(label: str, name: str, lines: int = 1) -> screen.Activity:
     now = time.monotonic()
     return screen.Activity(label, name, collections.deque(maxlen=lines), now, now)
+
+
+def _is_job(step: events.Step) -> bool:
+    """True for the step of a one-off job or a scheduled job, which has no rolling update."""
+    spec = Service((step.new or step.old).get("spec"))
+    return one_off_jobs.is_declared(spec) or automation.SCHEDULE in spec.labels
 
 
 def _is_routine(step: events.Step, is_destroy: bool) -> bool:

@@ -223,6 +223,8 @@ def _tabulate(rows: Sequence[Mapping[str, str]], omitted: Sequence[str] = ()) ->
     lines = []
     for row in rows:
         cells = dict(row)
+        if row.get("update") == "done":
+            cells["running"] = ""
         if "digest" in row:
             cells["digest"] = row["digest"][: observations.DIGEST_LENGTH]
         if len(row.get("error", "")) > _LONGEST_ERROR:

@@ -19,6 +19,7 @@ from azure_swarm import hints
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import ApiObject, Service, Task, comparison, rollout_status
 from azure_swarm.engine_api.nodes import LocalState, Role, read_hostname
+from azure_swarm.operate.display import screen
 from azure_swarm.operate.hosts import host_script
 from azure_swarm.operate.stack import state
 from azure_swarm.providers import kit
@@ -135,7 +136,7 @@ class _Run:
 
     def _log(self, host: str, text: str) -> None:
         elapsed = time.monotonic() - self._started
-        self._report(f"{elapsed:6.1f} s  {host}: {text}")
+        self._report(str(screen.Row("Host", f"{host}: {text} ({elapsed:.0f} s)")))
 
     async def find_boot(self, host: str) -> Boot | None:
         """Return a host's boot status. If it is unreachable, mark it skipped and return None."""
@@ -238,7 +239,7 @@ class _Run:
             else:
                 await self._drain(host)
 
-                self._log(host, "restart")
+                self._log(host, "restarting")
                 with contextlib.suppress(HostUnreachable):
                     await self._hosts.run(host, _REBOOT, seconds=_LOGIN_SECONDS)
                 await self._hosts.disconnect(host)
@@ -249,7 +250,7 @@ class _Run:
                     seconds=_BOOT_SECONDS,
                     old=boot.boot_id,
                 )
-                self._log(host, "answers")
+                self._log(host, "responds again")
 
             await self._wait_for_swarm(host, unlock_key)
             await self._resume(host)
@@ -309,7 +310,7 @@ class _Run:
                 return None
             waiter.last_seen = view.state.value
             if view.state is LocalState.LOCKED:
-                self._log(host, "unlock")
+                self._log(host, "unlocking the swarm")
                 await unlocking.unlock(self.client, host, [unlock_key])
             return True if view.state is LocalState.ACTIVE else None
 

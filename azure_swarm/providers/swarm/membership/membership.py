@@ -48,7 +48,26 @@ _JOIN_CONTINUES = "Timeout was reached before node joined"
 # Only another request then completes the leave.
 _AGENT_STILL_STOPS = "context deadline exceeded"
 _LEAVE_ATTEMPTS = 6
-_WAITS = {
+# What users read for each action. The argument of most actions is a node's ID, which they omit.
+_PROGRESS = {
+    Verb.JOIN: "joining the swarm",
+    Verb.LEAVE: "leaving the swarm",
+    Verb.LEAVE_BY_FORCE: "leaving the swarm by force",
+    Verb.REMOVE: "removing the node from the swarm",
+    Verb.LABEL: "setting the node's labels",
+    Verb.PROMOTE: "promoting the node to a manager",
+    Verb.DEMOTE: "demoting the manager",
+    Verb.SET_AVAILABILITY: "setting the availability to {}",
+    Verb.CHECK_DATA: "checking that no data would be lost",
+    Verb.CHECK_SHUTDOWN: "checking that the tasks can stop",
+    Verb.STOP_TRAFFIC: "leaving the load balancer",
+    Verb.KEEP_TRAFFIC_AWAY: "staying out of the load balancer",
+    Verb.RESUME_TRAFFIC: "returning to the load balancer",
+    Verb.EVACUATE: "moving the tasks to other hosts",
+    Verb.EVACUATE_FOR_NOW: "moving the tasks to other hosts",
+    Verb.EVACUATE_GLOBAL: "stopping the tasks of global services",
+    Verb.RELEASE: "letting the services use the host again",
+    Verb.END_RESTART: "finishing the restart",
     Verb.AWAIT_QUORUM: "waiting for a leader and reachable managers",
     Verb.AWAIT_MANAGERS: "waiting for all managers",
     Verb.AWAIT_MEMBER: "waiting for the node to be ready",
@@ -125,7 +144,7 @@ class Membership:
         client = self._client
         seconds = self._seconds
         for action in actions:
-            self._progress(_WAITS.get(action.verb) or str(action))
+            self._progress(_PROGRESS[action.verb].format(action.argument))
             argument = action.argument
             match action.verb:
                 # The node in the swarm.

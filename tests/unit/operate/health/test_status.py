@@ -176,7 +176,7 @@ def test_a_service_that_has_run_once_is_done():
     paused = {"State": "paused"}
     swarm = end_tasks("complete", condition="none", UpdateStatus=paused).swarm
 
-    assert "0/0      registry/shop/web  sha256:0123456789ab  done" in show(swarm)
+    assert "-        registry/shop/web  sha256:0123456789ab  done" in show(swarm)
 
 
 def test_a_server_that_has_ended_well_is_not_done():

@@ -174,26 +174,26 @@ def test_a_host_is_drained_before_it_restarts(machines):
 
     _restart(machines, "worker-0", log.append)
 
-    steps = [line.partition("worker-0: ")[2].partition(" node-")[0] for line in log]
+    steps = [line.partition("worker-0: ")[2].rpartition(" (")[0] for line in log]
     assert steps == [
         "waiting for the other nodes to serve traffic",
-        "stop traffic",
-        "set availability pause",
+        "leaving the load balancer",
+        "setting the availability to pause",
         "waiting for in-flight requests",
-        "evacuate for now",
+        "moving the tasks to other hosts",
         "moving shop_web",
-        "evacuate global services",
+        "stopping the tasks of global services",
         "shop_edge leaves",
-        "set availability drain",
+        "setting the availability to drain",
         "waiting for the last tasks to end",
-        "restart",
-        "answers",
+        "restarting",
+        "responds again",
         "waiting for the node to be ready",
-        "resume traffic",
-        "set availability active",
-        "release services",
+        "returning to the load balancer",
+        "setting the availability to active",
+        "letting the services use the host again",
         "waiting for every node to serve traffic",
-        "end restart",
+        "finishing the restart",
         "serves again",
     ]
 
@@ -263,7 +263,7 @@ def test_a_host_that_is_not_restarted_serves_again(machines):
     """A manager dies while another one is being drained."""
 
     def report(line):
-        if "set availability drain" in line:
+        if "setting the availability to drain" in line:
             machines.kill("manager-0")
 
     with pytest.raises(kit.ResourceError):

@@ -308,7 +308,11 @@ def test_managers_join_one_at_a_time():
 
     virtual_time.run(join_all())
 
-    joins = [index for index, line in enumerate(provider.progress) if line == "promote"]
+    joins = [
+        index
+        for index, line in enumerate(provider.progress)
+        if line.startswith("promoting")
+    ]
     assert provider.names("manager") == provider.managers
     assert (
         "waiting for a leader and reachable managers"
@@ -328,12 +332,12 @@ def test_traffic_stops_before_tasks_move_and_waits_for_the_load_balancer():
     provider.delete(resource)
 
     assert provider.progress[:7] == [
-        f"check shutdown {resource.id}",
+        "checking that the tasks can stop",
         "waiting for the other nodes to serve traffic",
-        "stop traffic",
-        "set availability pause",
+        "leaving the load balancer",
+        "setting the availability to pause",
         "waiting for in-flight requests",
-        f"evacuate {resource.id}",
+        "moving the tasks to other hosts",
         "moving web",
     ]
     assert provider.machines.changes[0] == "stop traffic"

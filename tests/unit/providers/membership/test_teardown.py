@@ -45,7 +45,7 @@ def test_a_node_leaves_in_order_when_a_manager_comes_back():
     provider.delete(node)
 
     assert node.id not in provider.swarm.nodes
-    assert "set availability drain" in provider.progress
+    assert "setting the availability to drain" in provider.progress
     assert provider.progress[0] == "waiting for manager-0 to respond"
     assert provider.warnings == []
 

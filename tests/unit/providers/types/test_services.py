@@ -435,7 +435,7 @@ def test_tasks_move_before_the_node_is_drained():
     provider.delete(node)
 
     assert provider.progress.index("moving shop_web") < provider.progress.index(
-        "set availability drain"
+        "setting the availability to drain"
     )
     assert (
         len([task for task in _running(provider) if task["DesiredState"] == "running"])
