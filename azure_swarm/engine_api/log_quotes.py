@@ -17,6 +17,13 @@ LONGEST_LINE = 500
 _KEPT_CALLS = 2
 # A line of a stack trace of Ruby (in two forms), Java, Node, .NET or PHP.
 _CALL = re.compile(r"\s+(from|at) \S|\S+:\d+:in [`'][^']*'$|#\d+ \S")
+# The line that names the cause of a crash: an exception, or a panic of Go, Rust, Elixir or C.
+_CRASH = re.compile(
+    r"\b\w*(Error|Exception)(:| \[\w+\]:|\)$|$)|^(panic|fatal error): | panicked at "
+    r"|^\*\* \(|Fatal error: |Assertion .* failed"
+    # Any class in a Python module, except the exception with which gunicorn follows a crash.
+    r"|^(?!gunicorn\.)([a-z_]\w*\.)+[A-Z]\w*: "
+)
 # Shorter values, such as 1 or true, appear in many log lines by coincidence.
 _SHORTEST_SECRET = 5
 _URL_PASSWORD = re.compile(r"://[^/:@\s]*:(\S{1,500})@")
@@ -84,11 +91,22 @@ class Secrets:
 
 
 def quote(log: str, task: ApiObject, secrets: Secrets, count: int) -> list[str]:
-    """Return the last `count` lines of a task's log, ready for a message."""
+    """Return the last `count` lines of a task's log, ready for a message.
+
+    If none of them names the cause of a crash, the last line that does comes before them.
+    """
     # A secret that was cut off would no longer be recognized, so it is hidden first.
     text = secrets.hide(strip_controls(log), task).expandtabs()
     filled = [line for line in text.splitlines() if line.strip()]
-    return [line[:LONGEST_LINE] for line in _shorten_stack_traces(filled)[-count:]]
+    lines = [line[:LONGEST_LINE] for line in _shorten_stack_traces(filled)]
+    causes = [index for index, line in enumerate(lines) if _CRASH.search(line)]
+    start = max(len(lines) - count, 0)
+    if not causes or causes[-1] >= start:
+        return lines[start:]
+    # Rust and Elixir print the message on the next line.
+    end = min(causes[-1] + 2, start)
+    gap = ["..."] if end < start else []
+    return [*lines[causes[-1] : end], *gap, *lines[start:]]
 
 
 def hide(text: str, secrets: Collection[str]) -> str:

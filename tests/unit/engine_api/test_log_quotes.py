@@ -111,3 +111,42 @@ def test_a_python_traceback_stays_whole_because_it_ends_with_its_error():
     lines = ["Traceback (most recent call last):", *call * 30, "KeyError: 'URL'"]
 
     assert quote(lines) == lines
+
+
+@pytest.mark.parametrize(
+    ("error", "rest"),
+    [
+        ("panic: runtime error: index out of range [1]", "\t/app/main.go:9 +0x1d"),
+        ("thread 'main' panicked at src/main.rs:2:5:", "  12: core::ops::call_once"),
+        ("Error: connect ECONNREFUSED 10.0.1.3:5432", "  errno: -111,"),
+        ("Error [ERR_MODULE_NOT_FOUND]: Cannot find package", "  code: 'ERR',"),
+        (
+            "app.rb:3:in `fetch': key not found (KeyError)",
+            "I, [2027] INFO -- : Exiting",
+        ),
+        ("Caused by: java.net.ConnectException: refused", "INFO Stopping service"),
+        (
+            "** (RuntimeError) DATABASE_URL is missing",
+            "    (elixir 1.17) lib/a.ex:9: A.b/1",
+        ),
+        (
+            "django.core.exceptions.ImproperlyConfigured: DATABASE_URL is not set",
+            "gunicorn.errors.HaltServer: <HaltServer 'Worker failed to boot.' 3>",
+        ),
+        ("KeyError: 'URL'", "[INFO] Worker exiting (pid: 7)"),
+    ],
+)
+def test_an_error_above_the_quoted_lines_is_quoted_too(error, rest):
+    log = "\n".join(["Starting", error, "its message", *[rest] * 40])
+
+    lines = log_quotes.quote(log, make_task(), log_quotes.Secrets(), 2)
+
+    assert lines == [error, "its message", "...", *[rest.expandtabs()] * 2]
+
+
+def test_an_earlier_error_is_not_quoted_above_the_last():
+    log = "ValueError: handled\none\ntwo\nKeyError: 'URL'"
+
+    lines = log_quotes.quote(log, make_task(), log_quotes.Secrets(), 2)
+
+    assert lines == ["two", "KeyError: 'URL'"]
