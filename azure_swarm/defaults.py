@@ -120,6 +120,21 @@ class Defaults:
         return self.version >= 3
 
     @property
+    def logs_requests(self) -> bool:
+        """True if the built-in proxies log and count requests, unless a setting turns that off."""
+        return self.version >= 3
+
+    @property
+    def tolerates_recent_upgrades(self) -> bool:
+        """True if `doctor` does not fail for a reboot that has been pending for under a week."""
+        return self.version >= 3
+
+    @property
+    def shortens_log_prefixes(self) -> bool:
+        """True if `logs` prints its short prefix into a pipe too, and not only on a terminal."""
+        return self.version >= 3
+
+    @property
     def keeps_hostnames(self) -> bool:
         """True if all tasks of a single-task service with a volume have the same hostname."""
         return self.version >= 3

@@ -94,6 +94,13 @@ class Stack:
         return settings_files.read_all(self.name, self.project.folder, file)
 
     @property
+    def readable_defaults(self) -> defaults.Defaults:
+        """Like `defaults`, but the oldest version for invalid settings, so inspections work."""
+        with contextlib.suppress(operate.ToolError, LookupError, TypeError, ValueError):
+            return self.defaults
+        return defaults.Defaults()
+
+    @property
     def defaults(self) -> defaults.Defaults:
         """The default behaviour selected by the `defaultsVersion` setting.
 

@@ -41,6 +41,7 @@ _RENEWALS = {
     "swarm root": (60 * _DAY, "docker swarm ca --rotate"),
     "SSH host": (14 * _DAY, ""),
 }
+_LONGEST_PENDING = 7 * _DAY
 _CLOCK_TOLERANCE = 2.0
 _RETIREMENT_NOTICE = datetime.timedelta(days=90)
 _READ_ERRORS = "sudo journalctl --priority err --lines 20 --no-pager"
@@ -171,7 +172,18 @@ def check_restarts(observation: Observation) -> list[Finding]:
             reboot,
         )
         for name, report in observation.reports.items()
-        if report.restart
+        if report.restart and name not in list_recent_upgrades(observation)
+    ]
+
+
+def list_recent_upgrades(observation: Observation) -> list[str]:
+    """List the hosts whose pending reboot is too recent to make `doctor` fail."""
+    return [
+        name
+        for name, report in observation.reports.items()
+        if observation.rules.tolerates_recent_upgrades
+        and report.restart == "pending"
+        and report.pending_seconds < _LONGEST_PENDING
     ]
 
 
@@ -396,6 +408,11 @@ def make_text(observation: Observation, findings: Sequence[Finding]) -> str:
         parts.append(f"Hint: {hint}")
     if hint := volume_checks.describe_copies(observation):
         parts.append(f"Hint: {hint}")
+    if names := list_recent_upgrades(observation):
+        parts.append(
+            f"Hint: An upgrade takes effect only after a reboot of {messages.join_names(names)}. "
+            f"After a week, this becomes a finding.\n   > {observation.commands.make('reboot')}"
+        )
     skipped = _list_skipped(observation)
     parts += skipped
     if findings:
@@ -430,6 +447,7 @@ def make_report(
         "findings": [finding.to_json() for finding in findings],
         "skipped": _list_skipped(observation),
         "hint": _make_spreading_hint(observation),
+        "pending_reboots": list_recent_upgrades(observation),
         "unused_kib": observation.copies,
     }
     if observation.is_skipped:

@@ -12,7 +12,7 @@ import statistics
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import arm, hints
+from azure_swarm import arm, defaults, hints
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import (
     Service,
@@ -58,8 +58,8 @@ class HostReport:
 
     `clock_offset` is how many seconds the host's clock is ahead of the local clock. `leaving_since`
     is 0 unless the host is being taken out of service. `restart` is "pending", "interrupted" or
-    empty. `inactive` lists the systemd units for scheduled jobs and autoscaling that are not
-    running.
+    empty, and `pending_seconds` is how long it has been pending. `inactive` lists the systemd
+    units for scheduled jobs and autoscaling that are not running.
 
     `ports` maps published ports to readiness responses, `disks` maps paths to the used fraction,
     and `expiries` maps certificates to their expiry times.
@@ -69,6 +69,7 @@ class HostReport:
     clock_uncertainty: float = 0
     leaving_since: float = 0
     restart: str = ""
+    pending_seconds: float = 0
     inactive: Sequence[str] = ()
     ports: Mapping[str, str] = dataclasses.field(default_factory=dict)
     disks: Mapping[str, float] = dataclasses.field(default_factory=dict)
@@ -374,6 +375,8 @@ class Observation:
     """The compose files, by application."""
     resources: Sequence[arm.Resource] = ()
     """The resources in Pulumi's state."""
+    rules: defaults.Defaults = dataclasses.field(default_factory=defaults.Defaults)
+    """The behaviour that the stack's `defaultsVersion` selects."""
     last_backup: LastBackup | None = None
     now: float = 0
 

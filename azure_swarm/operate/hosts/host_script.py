@@ -94,6 +94,14 @@ def find_restart() -> str:
     return "pending" if os.path.exists(RESTART_REQUIRED) else ""
 
 
+def measure_pending_restart() -> float:
+    """Return for how many seconds a restart has been pending, or 0."""
+    # Each further upgrade touches the file. Its time of birth is 0 before Linux 5.18.
+    times = (run("stat", "--format=%W %Y", RESTART_REQUIRED) or "").split()
+    known = [int(text) for text in times if text.isdecimal() and int(text)]
+    return time.time() - min(known) if known else 0
+
+
 def is_active(unit: str) -> bool:
     """True if a unit of systemd runs."""
     return run("systemctl", "is-active", unit) is not None
@@ -133,6 +141,7 @@ def report_health(address: str, *ports: str) -> dict[str, object]:
     return {
         "leaving_since": leaving_since,
         "restart": find_restart(),
+        "pending_seconds": measure_pending_restart(),
         "inactive": [unit for unit in AUTOMATION if not is_active(unit)],
         "disks": measure_disks(),
         "certificates": {name: read_text(path) for name, path in CERTIFICATES.items()},

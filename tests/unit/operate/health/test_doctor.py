@@ -7,6 +7,7 @@ import json
 
 import pytest
 
+from azure_swarm import defaults
 from azure_swarm.boot import first_boot
 from azure_swarm.hints import Hints
 from azure_swarm.operate.health import (
@@ -157,6 +158,7 @@ def test_the_json_has_hosts_and_findings():
         ],
         "skipped": [],
         "hint": "",
+        "pending_reboots": [],
         "unused_kib": {},
     }
 
@@ -414,3 +416,23 @@ def test_a_restart_that_is_not_done_is_found(restart, why):
     assert finding == Finding(
         f"The restart of host manager-0 is {restart}.", why, "make reboot"
     )
+
+
+@pytest.mark.parametrize(
+    ("version", "restart", "days", "fails"),
+    [
+        (3, "pending", 6.9, False),
+        (3, "pending", 7, True),
+        (3, "interrupted", 0, True),
+        (2, "pending", 0, True),
+    ],
+)
+def test_a_recent_upgrade_is_a_hint_and_no_finding(version, restart, days, fails):
+    seen = report(restart=restart, pending_seconds=days * 86_400)
+    observation = dataclasses.replace(seen, rules=defaults.Defaults(version))
+
+    findings = doctor.check_restarts(observation)
+
+    hint = "Hint: An upgrade takes effect only after a reboot of manager-0."
+    assert bool(findings) == fails
+    assert (hint in doctor.make_text(observation, findings)) != fails

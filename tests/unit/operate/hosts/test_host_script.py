@@ -96,3 +96,16 @@ def test_a_pending_and_an_interrupted_restart_are_reported(tmp_path, monkeypatch
 
     # A run that is at work touches the mark.
     assert reported == ["", "pending", "", "interrupted"]
+
+
+def test_a_later_upgrade_does_not_shorten_a_pending_restart(tmp_path, monkeypatch):
+    file = tmp_path / "required"
+    monkeypatch.setattr(host_script, "RESTART_REQUIRED", str(file))
+    assert host_script.measure_pending_restart() == 0
+    file.touch()
+    next_week = file.stat().st_mtime + 7 * 86_400
+
+    os.utime(file, (next_week, next_week))
+    monkeypatch.setattr(host_script.time, "time", lambda: next_week)
+
+    assert host_script.measure_pending_restart() == pytest.approx(7 * 86_400, abs=2)
