@@ -1,30 +1,28 @@
 """Deploys the built-in application `monitoring`: Prometheus, Alertmanager and the exporters."""
 
+import base64
 import pathlib
 import shutil
-from typing import Any
 
 import pulumi
 import yaml
 
 from azure_swarm import compose
+from azure_swarm.boot import container_logs
 from azure_swarm.components import cluster, last_update
 from azure_swarm.components.registry import build_context
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.engine_api import automation
+from azure_swarm.providers.swarm import sdk
+from azure_swarm.stacks import notifications
 from azure_swarm.stacks.settings import MONITORING, Settings
 
+_PROMETHEUS = f"{MONITORING}_prometheus"
+_BUILT_IN = pathlib.Path(__file__).with_name(MONITORING)
 _REVISION = "monitoring-revision"
 # Why the services restart, by the revision that the label in monitoring/compose.yaml names.
 _CAUSES = {
     "2": "monitoring has alerts for the data disk and reboots, and reports a failed host sooner",
-}
-# By default, Alertmanager delays an alert by 30 s, or by 5 minutes if another with its name
-# is firing. It also repeats a warning as often as an outage.
-_TIMING = {
-    "group_wait": "10s",
-    "group_interval": "30s",
-    "routes": [{"matchers": ['severity="warning"'], "repeat_interval": "24h"}],
 }
 
 
@@ -32,13 +30,14 @@ def create(settings: Settings, deployed: cluster.Cluster) -> compose_stack.Compo
     """Declare the `monitoring` application, and warn if an azure-swarm upgrade restarts it."""
     model = _read_monitoring(deployed).model
     _explain_upgrade(model)
+    _explain_request_rules(deployed)
     args: compose_stack.ComposeStackArgs = {
         "cluster": deployed.swarm,
         "model": model,
         "registry": deployed.registry,
     }
     # The configuration is secret because it contains the recipients' addresses and passwords.
-    if config := _make_alertmanager_config(settings):
+    if config := notifications.make_alertmanager_config(settings):
         args["secrets"] = {"alertmanager": pulumi.Output.secret(config)}
     return compose_stack.ComposeStack(MONITORING, args)
 
@@ -46,7 +45,7 @@ def create(settings: Settings, deployed: cluster.Cluster) -> compose_stack.Compo
 def _explain_upgrade(model: compose.StackSpec) -> None:
     """Warn if the monitoring services restart because azure-swarm ships a new revision of them."""
     wanted = model.services.get("prometheus", {}).get("Labels", {}).get(_REVISION)
-    for spec in last_update.list_specs(f"{MONITORING}_prometheus"):
+    for spec in last_update.list_specs(_PROMETHEUS):
         if wanted in _CAUSES and spec.get("Labels", {}).get(_REVISION) != wanted:
             pulumi.warn(
                 f"With this version of azure-swarm, {_CAUSES[wanted]}. Its services "
@@ -54,20 +53,17 @@ def _explain_upgrade(model: compose.StackSpec) -> None:
             )
 
 
-def _make_alertmanager_config(settings: Settings) -> str:
-    """Return the Alertmanager configuration as YAML, or an empty string if none applies.
-
-    The user's `alertmanager_config` takes precedence. Otherwise, if `notify` is a webhook URL,
-    generate a configuration that sends all alerts to it.
-    """
-    if settings.stack.alertmanager_config or not settings.backups.has_webhook:
-        return str(settings.stack.alertmanager_config)
-    route: dict[str, Any] = {"receiver": "notify", "group_by": ["alertname"]}
-    if settings.defaults.alerts_on_outages:
-        route |= _TIMING
-    webhook = {"url": str(settings.backups.notify)}
-    receiver = {"name": "notify", "webhook_configs": [webhook]}
-    return yaml.safe_dump({"route": route, "receivers": [receiver]})
+def _explain_request_rules(deployed: cluster.Cluster) -> None:
+    """Warn if the running Prometheus restarts because it gains or loses the rules for requests."""
+    config = last_update.find(sdk.Config.token, f"{MONITORING}_alerts")
+    groups = yaml.safe_load(base64.b64decode(config.get("data", ""))) or {"groups": []}
+    had_rules = any(group["name"] == "requests" for group in groups["groups"])
+    has_rules = container_logs.has_request_log(deployed.specs)
+    if has_rules != had_rules and last_update.list_specs(_PROMETHEUS):
+        pulumi.warn(
+            f"Prometheus {'gets' if has_rules else 'loses'} the rules for the requests to the "
+            "sites. It restarts once, and loses its history."
+        )
 
 
 def _gather_monitoring() -> pathlib.Path:
@@ -83,23 +79,31 @@ def _gather_monitoring() -> pathlib.Path:
     # This path is stored in the Pulumi state, so it must be the same on every machine.
     folder = pathlib.Path(build_context.FILES, f"{MONITORING}-{pulumi.get_stack()}")
     shutil.rmtree(folder, ignore_errors=True)
-    shutil.copytree(pathlib.Path(__file__).with_name(MONITORING), folder)
+    shutil.copytree(_BUILT_IN, folder)
     if pathlib.Path(MONITORING).is_dir():
         shutil.copytree(MONITORING, folder, dirs_exist_ok=True)
     return folder
 
 
 def _read_monitoring(deployed: cluster.Cluster) -> compose_stack.ComposeFiles:
-    """Read the monitoring compose files, adding job alerts if any service has a schedule."""
+    """Read the monitoring compose files, with the rules for scheduled jobs and for requests."""
     folder = _gather_monitoring()
     files = [f"{folder}/compose.yaml"]
-    if not any(map(automation.awaits_schedule, deployed.specs)):
+    added = []
+    if any(map(automation.awaits_schedule, deployed.specs)):
+        added.append("job-alerts.yml")
+    if container_logs.has_request_log(deployed.specs):
+        added.append("request-alerts.yml")
+    if not added:
         return compose_stack.read_compose_files(MONITORING, files)
 
+    def find(name: str) -> pathlib.Path:
+        # A project's own `stacks/monitoring` may be older than this file.
+        return folder / name if (folder / name).exists() else _BUILT_IN / name
+
     groups = []
-    for name in ("alerts.yml", "job-alerts.yml"):
-        text = (folder / name).read_text(encoding="utf-8")
-        groups += yaml.safe_load(text)["groups"]
-    files.append(f"{folder}/jobs.yaml")
+    for name in ("alerts.yml", *added):
+        groups += yaml.safe_load(find(name).read_text(encoding="utf-8"))["groups"]
+    files.append(str(find("jobs.yaml")))
     variables = {"ALERTS": yaml.safe_dump({"groups": groups})}
     return compose_stack.read_compose_files(MONITORING, files, variables)

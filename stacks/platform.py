@@ -11,7 +11,7 @@ from azure_swarm.components import (
     validators,
 )
 from azure_swarm.components.azure import lock
-from azure_swarm.stacks import extras, outputs, values
+from azure_swarm.stacks import extras, notifications, outputs, values
 from azure_swarm.stacks.settings import MONITORING, Settings
 
 
@@ -42,6 +42,7 @@ def deploy(
 
     for warning in settings.list_warnings():
         pulumi.warn(warning)
+    notifications.report_gaps(settings)
     if any(options.list_lockouts(settings.access)):
         command = validators.allow_own_address(pulumi.get_stack())
         pulumi.warn(

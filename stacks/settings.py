@@ -7,6 +7,7 @@ The field `host_image` has the key `hostImage` in a stack's config file.
 import dataclasses
 import difflib
 import pathlib
+import types
 import typing
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, NotRequired
@@ -27,6 +28,8 @@ _LONGEST_VALUE = 65_536
 # Messages do not show the values of these settings.
 _HIDDEN = ("registry_accounts", "alertmanager_config", "secrets", "env_files", "notify")
 _EMPTY: dict[Any, type] = {Sequence: tuple, Mapping: dict}
+AUTO = "auto"
+"""The value that selects the default of a setting whose field has the default None."""
 MONITORING = "monitoring"
 """The name of the built-in application that the `monitoring` setting enables."""
 
@@ -61,7 +64,7 @@ class StackOptions(cluster_settings.CommonOptions):
     alertmanager_config: Annotated[str, validators.alertmanager_config] = ""
     """Alertmanager's configuration in YAML, which defines who receives alerts.
 
-    If empty, alerts go to the webhook in `notify`. The value must be encrypted with
+    If empty, alerts go to the chats and webhooks in `notify`. The value must be encrypted with
     `pulumi config set --secret`.
     """
     lock: bool = False
@@ -121,29 +124,6 @@ class Settings(cluster_settings.ClusterSettings):
     def list_warnings(self) -> Iterator[str]:
         """List warnings about risky host placement and about settings that have no effect."""
         yield from super().list_warnings()
-        if self.stack.alertmanager_config and not self.hosts.monitoring:
-            yield "alertmanagerConfig has no effect while monitoring is off: nobody gets alerts."
-        has_alerts = (
-            self.backups.backups or self.hosts.monitoring or self.has_outage_alerts
-        )
-        if self.backups.notify and not has_alerts:
-            yield "notify has no effect without backups or monitoring."
-        if self.cluster["protect"] and not self.backups.notify:
-            version = (
-                "" if self.defaults.alerts_on_outages else ", and defaultsVersion to 2"
-            )
-            yield (
-                f"Stack {pulumi.get_stack()} is protected, "
-                "but nobody is alerted about an outage. "
-                f"Set notify to a webhook URL or an e-mail address{version}."
-            )
-        is_mail = self.backups.notify and not self.backups.has_webhook
-        if is_mail and self.hosts.monitoring and not self.stack.alertmanager_config:
-            yield (
-                "The e-mail address in notify does not receive alerts from monitoring, "
-                "because no mail server is configured. "
-                "Configure one in alertmanagerConfig, or set notify to a webhook."
-            )
         if self.outages.availability_urls and self.network.client_networks:
             yield (
                 "Azure tests availabilityUrls from the internet, which clientNetworks does not "
@@ -206,6 +186,8 @@ def read(
                     key = cluster_settings.make_key(field)
                     if field in values and config.get(key) is None:
                         continue
+                    if config.get(key) == AUTO and values.get(field, AUTO) is None:
+                        continue
                     value = _read_value(field, hint, config, checks)
                     if value is not None:
                         values[field] = value
@@ -233,7 +215,7 @@ def list_defaults(group: type) -> dict[str, Any]:
     values = {}
     for field in component.list_fields(group).values():
         kind, rules = _unwrap(field.hint)
-        if field.default is None:
+        if field.default is None and typing.is_typeddict(group):
             # A TypedDict has no defaults.
             values[field.name] = _EMPTY.get(typing.get_origin(kind), kind)()
         elif field.default is not dataclasses.MISSING:
@@ -247,7 +229,8 @@ def list_defaults(group: type) -> dict[str, Any]:
 def _unwrap(hint: Any) -> tuple[Any, list[Any]]:
     """Split a field's annotation into its plain type and its validation rules."""
     rules = []
-    while typing.get_origin(hint) in (Annotated, NotRequired, typing.Union):
+    wrappers = (Annotated, NotRequired, typing.Union, types.UnionType)
+    while typing.get_origin(hint) in wrappers:
         hint, *rules = typing.get_args(hint)
     return hint, rules
 

@@ -3,23 +3,19 @@
 import dataclasses
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Annotated, Any, TypedDict
 
 import pulumi
 import pulumi_azure_native.monitor as monitor
 import pulumi_azure_native.operationalinsights as operationalinsights
 
+from azure_swarm import recipients
 from azure_swarm.arm import catalogue, disk_backup
-from azure_swarm.components import inputs, last_update, validators
+from azure_swarm.components import inputs, last_update
 from azure_swarm.components.azure import names, resources
 
 _KEEP_DAYS = 14
-_WEBHOOK = r"https?://[^\s/?#]+([/?#]\S*)?"
-_recipient = validators.matches(
-    rf"({_WEBHOOK}|[^@\s:/,]+@[^@\s:/,]+\.[^@\s:/,]+)?",
-    "a webhook's URL, or one e-mail address such as 'team@example.org'",
-)
 # A workspace's daily cap. Backup jobs log kilobytes a day, and a URL's tests a megabyte.
 _DAILY_GB = 0.05
 # `summarize` returns a row even if there are no jobs. The extra day allows for a new workspace,
@@ -56,7 +52,7 @@ def _policy(backups: Mapping[str, Any]) -> str | None:
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
 class BackupOptions(inputs.Options):
-    """The backup schedule of the data disk, and the recipient of alerts."""
+    """The backup schedule of the data disk, and the recipients of alerts."""
 
     backups: Annotated[Mapping[str, Any], _policy] = dataclasses.field(
         default_factory=dict
@@ -66,12 +62,13 @@ class BackupOptions(inputs.Options):
     An example is `{schedule: "0 3 * * *", keepDays: 14}`. The schedule is in UTC, and must run
     daily or every 1, 2, 4, 6, 8 or 12 hours (docs/backups.md).
     """
-    notify: Annotated[str, _recipient] = ""
-    """A webhook URL or e-mail address that receives alerts (docs/monitoring.md).
+    notify: Annotated[str, recipients.check] = ""
+    """The e-mail addresses and webhook URLs that receive alerts, with spaces between them.
 
-    Azure reports failed or overdue backups and, from `defaults_version` 2, outages. A webhook
-    also receives the alerts of `monitoring`. Encrypt the value with
-    `pulumi config set --secret`.
+    A URL may have the prefix `slack:`, `teams:` or `discord:`. A chat receives the alerts of
+    `monitoring`. An e-mail address receives Azure's alerts about backups and, from
+    `defaults_version` 2, outages. A plain webhook receives both (docs/monitoring.md). Encrypt
+    the value with `pulumi config set --secret`.
     """
 
     @property
@@ -81,8 +78,9 @@ class BackupOptions(inputs.Options):
 
     @property
     def has_webhook(self) -> bool:
-        """True if `notify` is a URL."""
-        return bool(re.fullmatch(_WEBHOOK, self.notify))
+        """True if `notify` has a URL, which Alertmanager can write to."""
+        formats = {one.format for one in recipients.read(self.notify)}
+        return bool(formats - {recipients.Format.EMAIL})
 
 
 class BackupAlertArgs(TypedDict):
@@ -186,19 +184,25 @@ def create_action_group(
     options: BackupOptions,
     opts: pulumi.ResourceOptions,
 ) -> "monitor.ActionGroup":
-    """Create an action group that notifies `notify`, which stays secret.
+    """Create an action group for the e-mail addresses and plain webhooks in `notify`.
 
-    Warn of Azure's passcode if the group had another e-mail address in the previous state.
+    They stay secret. Warn of Azure's passcode for an address that the group did not have in the
+    previous state.
     """
-    recipient = pulumi.Output.secret(str(options.notify))
-    receiver = {"name": "notify", "use_common_alert_schema": True}
+    reachable = [one for one in recipients.read(options.notify) if not one.is_chat]
     webhooks: list[Any] = []
     addresses: list[Any] = []
-    if options.has_webhook:
-        webhooks.append({**receiver, "service_uri": recipient})
-    else:
-        addresses.append({**receiver, "email_address": recipient})
-        _warn_of_new_address(name, str(options.notify))
+    for number, recipient in enumerate(reachable, start=1):
+        receiver = {
+            "name": "notify" if number == 1 else f"notify-{number}",
+            "use_common_alert_schema": True,
+        }
+        address = pulumi.Output.secret(recipient.address)
+        if recipient.format is recipients.Format.WEBHOOK:
+            webhooks.append({**receiver, "service_uri": address})
+        else:
+            addresses.append({**receiver, "email_address": address})
+    _warn_of_new_addresses(name, reachable)
 
     # Azure's response includes the recipients, so these outputs must be secret too.
     hidden = pulumi.ResourceOptions(
@@ -217,11 +221,12 @@ def create_action_group(
     )
 
 
-def _warn_of_new_address(group: str, address: str) -> None:
+def _warn_of_new_addresses(group: str, wanted: Iterable[recipients.Recipient]) -> None:
     previous = last_update.find(catalogue.ACTION_GROUP, group).get("emailReceivers")
+    addresses = [one.address for one in wanted if one.format is recipients.Format.EMAIL]
     # The list and the address may each be wrapped as a secret.
-    if json.dumps(address) not in json.dumps(previous):
+    if any(json.dumps(address) not in json.dumps(previous) for address in addresses):
         pulumi.warn(
-            f"The e-mail address in notify is new to the action group {group}. If Azure sends "
+            f"An e-mail address in notify is new to the action group {group}. If Azure sends "
             "it a passcode, confirm that within 30 minutes, or it may receive no alerts."
         )

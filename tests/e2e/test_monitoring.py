@@ -73,7 +73,9 @@ def test_a_test_alert_arrives_from_both_senders(user, hook):
     output = user.make("check-alerts")
 
     assert "Azure Monitor: The webhook accepted the test alert." in output
-    assert "Alertmanager: The receiver notify accepted the test alert." in output
+    assert (
+        "Alertmanager: The receiver notify accepted the test alert (webhook)." in output
+    )
     assert [alert.labels["alertname"] for alert in hook.list_firing()] == ["TestAlert"]
     assert hook.bodies[0]["schemaId"] == "azureMonitorCommonAlertSchema"
     assert "TestAlert" not in run_in(user, "alertmanager", f"{AMTOOL} alert query")
@@ -121,4 +123,4 @@ def test_an_e_mail_address_leaves_alertmanager_without_a_recipient(user):
     output = fail_check(user)
 
     assert "The sandbox does not send e-mail." in output
-    assert "Alertmanager: FAILED. Alertmanager notifies nobody." in output
+    assert "Alertmanager: FAILED. Alerts about a full disk" in output

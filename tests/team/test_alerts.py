@@ -1,5 +1,7 @@
 """A team sets `notify`, and tests its alerts with `check-alerts`."""
 
+import re
+
 import pytest
 
 from azure_swarm.sandbox.types import alerts
@@ -43,7 +45,9 @@ def test_a_test_alert_reaches_the_webhook_that_no_output_shows(lab, hook):
 
     checked = ada.must("check-alerts")
 
-    assert checked.stdout == "Azure Monitor: The webhook accepted the test alert.\n"
+    assert checked.stdout.startswith(
+        "Azure Monitor: The webhook accepted the test alert.\n"
+    )
     assert [body["schemaId"] for body in hook.bodies] == [
         "azureMonitorCommonAlertSchema"
     ]
@@ -70,7 +74,28 @@ def test_a_reason_from_azure_does_not_show_the_webhook(fast_lab, hook, monkeypat
     reason = f"POST {hook.url} failed at {hook.path}"
     monkeypatch.setattr(alerts, "_post_sample", lambda _url: reason)
 
-    assert ada.run("check-alerts").last.endswith("POST [secret] failed at /[secret]")
+    assert "POST [secret] failed at /[secret]\n" in ada.run("check-alerts").stdout
+
+
+def test_the_printed_commands_give_every_alert_a_recipient(fast_lab, hook):
+    ada, created = start(fast_lab, f"slack:{hook.url}")
+    checked = ada.run("check-alerts")
+    assert checked.code == 1
+    for result in (created, checked):
+        assert (
+            "reach nobody, because Azure Monitor cannot write to a chat" in result.text
+        )
+
+    notify, monitoring = re.findall(
+        r"[Rr]un 'azure-swarm (pulumi .*?) --cloud", checked.stdout
+    )
+    ada.must(f"{notify} -- 'slack:{hook.url} team@example.org'")
+    ada.must(monitoring)
+    fixed = ada.must("up --yes")
+
+    assert "reach nobody" not in fixed.text
+    assert "receives nothing" not in fixed.text
+    assert hook.path not in created.text + checked.text + fixed.text
 
 
 def test_a_stack_without_alerts_fails_the_command(fast_lab):

@@ -3,7 +3,7 @@
 import functools
 from collections.abc import Callable
 
-from azure_swarm import operate, wording
+from azure_swarm import operate, recipients, wording
 from azure_swarm.operate import terminal
 from azure_swarm.operate.alerts import action_group, alertmanager
 from azure_swarm.operate.stacks import Stack
@@ -35,6 +35,11 @@ def run(stack: Stack) -> int:
     if has_monitoring:
         send_test = functools.partial(alertmanager.send_test, stack)
         results.append(_report("Alertmanager", lambda: stack.connect(send_test)))
+    elif not wording.find_own_runtime():
+        terminal.show(
+            "Alertmanager: Nobody is alerted about a full disk, a crashing service or failing "
+            f"requests, because monitoring is off. {recipients.advise_monitoring(stack.hints)}"
+        )
     return 0 if all(results) else 1
 
 

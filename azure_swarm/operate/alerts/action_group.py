@@ -5,7 +5,7 @@ import urllib.parse
 from collections.abc import Mapping
 from typing import Any
 
-from azure_swarm import operate
+from azure_swarm import operate, recipients
 from azure_swarm.arm import catalogue
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
@@ -19,9 +19,9 @@ _DELIVERED = ("Completed", "Succeeded")
 
 
 def find_group(stack: Stack) -> Mapping[str, Any] | None:
-    """Return the Pulumi state entry of an action group that alerts the `notify` recipient.
+    """Return the Pulumi state entry of an action group that alerts the recipients in `notify`.
 
-    A stack may have several such groups, but all of them have the same recipient.
+    A stack may have several such groups, but all of them have the same recipients.
     """
     parents = [item["urn"] for item in state.list_ours(stack.export, *_ALERTS)]
     groups = state.list_current(stack.export, catalogue.ACTION_GROUP)
@@ -38,12 +38,14 @@ def make_test(inputs: Mapping[str, Any]) -> kit.Plain:
 
 
 def send_test(stack: Stack, group: Mapping[str, Any]) -> str:
-    """Have Azure send a sample alert to the group's recipient, and describe the success.
+    """Have Azure send a sample alert to the group's recipients, and describe the success.
 
     Raise a `ToolError` unless Azure confirms the delivery. No message contains the webhook URL.
     """
     body = make_test(state.reveal(group["inputs"]))
     webhooks = body["webhookReceivers"]
+    if not webhooks and not body["emailReceivers"]:
+        raise operate.ToolError(recipients.explain_azure_gap(stack.hints))
 
     azure = stack.cloud.make_manager()
     path = f"{group['id']}/createNotifications"
@@ -59,12 +61,16 @@ def send_test(stack: Stack, group: Mapping[str, Any]) -> str:
             failure = _hide_url(failure, webhook["serviceUri"])
         raise operate.ToolError(failure)
 
+    results = []
     if webhooks:
-        return "The webhook accepted the test alert."
-    return (
-        "The test e-mail was sent; check that it arrives. Azure may withhold real alerts "
-        "until the address is confirmed with the passcode from Azure's first e-mail."
-    )
+        noun = "webhooks" if webhooks[1:] else "webhook"
+        results.append(f"The {noun} accepted the test alert.")
+    if body["emailReceivers"]:
+        results.append(
+            "The test e-mail was sent; check that it arrives. Azure may withhold real alerts "
+            "until the address is confirmed with the passcode from Azure's first e-mail."
+        )
+    return " ".join(results)
 
 
 def _find_failure(result: kit.Plain) -> str | None:

@@ -5,53 +5,30 @@ counters of notification requests.
 """
 
 import collections
-import dataclasses
 import json
 import re
 import secrets
-import shlex
 from collections.abc import Collection
 from typing import Any
 
-from azure_swarm import operate
-from azure_swarm.engine_api import Task, rollout_status
-from azure_swarm.engine_api.nodes import read_hostname
+from azure_swarm import operate, recipients
+from azure_swarm.operate.health import monitoring_api
+from azure_swarm.operate.health.observations import Swarm
 from azure_swarm.operate.stacks import Stack
-from azure_swarm.providers.swarm.services import convergence
+from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 
-SERVICE = "monitoring_alertmanager"
-_URL = "http://127.0.0.1:9093"
+SERVICE = monitoring_api.ALERTMANAGER
 # By default, Alertmanager waits five minutes before it notifies of a group again.
 _SECONDS = 360
 _COUNTER = re.compile(
     r"^alertmanager_(notification\w+)_total{(.*)} (\S+)$", re.MULTILINE
 )
+_FAILED = "notification_requests_failed"
+_INTEGRATION = re.compile(r'integration="(.*?)"')
 _RECEIVER = re.compile(r'receiver_name="(.*?)"')
-
-
-@dataclasses.dataclass(frozen=True)
-class _Api:
-    """Alertmanager's API, which only its own container and network can reach."""
-
-    hosts: Hosts
-    host: str
-    container: str
-
-    async def request(self, path: str, *options: str) -> str:
-        """Call the API with wget in Alertmanager's container, and return the response body."""
-        wget = ["wget", "-qO-", *options, f"{_URL}{path}"]
-        command = shlex.join(["docker", "exec", self.container, *wget])
-        return await self.hosts.run(self.host, command)
-
-    async def post(self, alert: dict[str, Any]) -> None:
-        """Create or update an alert."""
-        header = "--header=Content-Type: application/json"
-        await self.request(
-            "/api/v2/alerts", header, f"--post-data={json.dumps([alert])}"
-        )
 
 
 async def send_test(stack: Stack, hosts: Hosts) -> str:
@@ -68,7 +45,7 @@ async def send_test(stack: Stack, hosts: Hosts) -> str:
     }
 
     metrics = await api.request("/metrics")
-    await api.post(alert)
+    await _post(api, alert)
     (fired,) = json.loads(await api.request(f"/api/v2/alerts?filter=id%3D{test_id}"))
     receivers = [receiver["name"] for receiver in fired["receivers"]]
     try:
@@ -76,70 +53,86 @@ async def send_test(stack: Stack, hosts: Hosts) -> str:
             raise operate.ToolError(
                 "A silence or inhibition suppresses the test alert."
             )
-        await _wait_for_delivery(stack, api, alert, receivers, metrics)
+        kinds = await _wait_for_delivery(stack, api, alert, receivers, metrics)
     finally:
         start = fired["startsAt"]
-        await api.post({**alert, "startsAt": start, "endsAt": start})
-    return f"The receiver {', '.join(receivers)} accepted the test alert."
+        await _post(api, {**alert, "startsAt": start, "endsAt": start})
+    names = ", ".join(receivers)
+    return f"The receiver {names} accepted the test alert ({', '.join(kinds)})."
 
 
-async def _connect(stack: Stack, hosts: Hosts) -> _Api:
+async def _connect(stack: Stack, hosts: Hosts) -> monitoring_api.Api:
     client = SwarmClient(hosts, stack.swarm.managers)
-    service = await client.request("GET", f"/services/{SERVICE}")
-    _, tasks, nodes = await convergence.read_service(client, service["ID"])
-    running = rollout_status.list_in(rollout_status.list_alive(tasks, nodes), "running")
-    if not running:
+    services = await client.list_services()
+    swarm = Swarm(
+        "", await client.list_node_objects(), services, await client.list_tasks()
+    )
+    try:
+        return monitoring_api.locate(hosts, swarm, SERVICE)
+    except kit.ResourceError as error:
         doctor = stack.hints.make("doctor")
-        raise operate.ToolError(f"{SERVICE} has no running task. Run '{doctor}'.")
-    names = {node["ID"]: read_hostname(node) for node in nodes}
-    return _Api(hosts, names[running[0]["NodeID"]], Task(running[0]).container_id)
+        raise operate.ToolError(f"{error} Run '{doctor}'.") from error
+
+
+async def _post(api: monitoring_api.Api, alert: dict[str, Any]) -> None:
+    """Create or update an alert."""
+    header = "--header=Content-Type: application/json"
+    await api.request("/api/v2/alerts", header, f"--post-data={json.dumps([alert])}")
 
 
 async def _wait_for_delivery(
     stack: Stack,
-    api: _Api,
+    api: monitoring_api.Api,
     alert: dict[str, Any],
     receivers: Collection[str],
     earlier_metrics: str,
-) -> None:
-    """Wait until Alertmanager's counters show that it has delivered the test alert.
+) -> list[str]:
+    """Wait until Alertmanager has delivered the test alert, and list the integrations that did.
 
     Every notification to the receivers since `earlier_metrics` was read must have succeeded.
     """
     before = _count(earlier_metrics, receivers)
     if not before:
         raise operate.ToolError(
-            "Alertmanager notifies nobody. Set notify to a webhook URL, or set "
-            f"alertmanagerConfig, and run '{stack.hints.make('up')}'."
+            f"{recipients.explain_cluster_gap(stack.hints)} Then run '{stack.hints.repair}'."
         )
 
-    async def probe(waiter: waiting.Waiter) -> bool | None:
+    async def probe(waiter: waiting.Waiter) -> list[str] | None:
         added = _count(await api.request("/metrics"), receivers) - before
-        if added["notification_requests_failed"]:
+        if failed := [kind for name, kind in added if name == _FAILED]:
             logs = stack.hints.make("logs", SERVICE=SERVICE)
             raise operate.ToolError(
-                f"The receiver was unreachable, or rejected the test alert. '{logs}' shows why."
+                "The receiver was unreachable, or rejected the test alert "
+                f"({', '.join(failed)}). '{logs}' shows why."
             )
-        if 0 < added["notifications"] <= added["notification_requests"]:
-            return True
+        kinds = sorted({kind for _, kind in added})
+        if kinds and all(
+            0 < added["notifications", kind] <= added["notification_requests", kind]
+            for kind in kinds
+        ):
+            return kinds
         waiter.last_seen = "no finished notification"
         # An alert that is not repeated expires after five minutes.
-        await api.post(alert)
+        await _post(api, alert)
         return None
 
-    await waiting.wait_for("the delivery of the test alert", probe, seconds=_SECONDS)
+    return await waiting.wait_for(
+        "the delivery of the test alert", probe, seconds=_SECONDS
+    )
 
 
-def _count(metrics: str, receivers: Collection[str]) -> collections.Counter[str]:
-    """Sum each of Alertmanager's notification counters over the given receivers.
+def _count(
+    metrics: str, receivers: Collection[str]
+) -> collections.Counter[tuple[str, str]]:
+    """Sum Alertmanager's notification counters of the given receivers, by name and integration.
 
     The result is empty if they have no integration, such as a webhook. With a project's own
     compose file, the counters may have no receiver label. Such counters are always included.
     """
-    counts: collections.Counter[str] = collections.Counter()
+    counts: collections.Counter[tuple[str, str]] = collections.Counter()
     for name, labels, value in _COUNTER.findall(metrics):
         receiver = _RECEIVER.search(labels)
-        is_relevant = receiver is None or receiver[1] in receivers
-        if is_relevant and "integration=" in labels:
-            counts[name] += int(float(value))
+        integration = _INTEGRATION.search(labels)
+        if integration and (receiver is None or receiver[1] in receivers):
+            counts[name, integration[1]] += int(float(value))
     return counts

@@ -59,8 +59,8 @@ def test_a_cron_expression_becomes_an_interval(cron, interval, late_hours):
         ("backups", {"schedule": "0 * * * *", "keepDays": 18}, "from 1 to 17,"),
         ("backups", {**_NIGHTLY, "keepDays": "two"}, "a whole number from 1 to 360,"),
         ("backups", "0 3 * * *", "a map; got '0 3 * * *'"),
-        ("notify", "hooks.example.org/a@b.c", "'team@example.org'; got a hidden value"),
-        ("notify", "a@example.org,b@example.org", "or one e-mail address"),
+        ("notify", "hooks.example.org/a@b.c", "/hook'; got a hidden value"),
+        ("notify", "a@example.org and b@example.org", "(entry 2 is neither)"),
     ],
 )
 def test_what_azure_cannot_do_is_refused(key, value, expected):
@@ -70,22 +70,6 @@ def test_what_azure_cannot_do_is_refused(key, value, expected):
 
     assert refusal.startswith(f"Pulumi.dev.yaml: azure-swarm:{key} must be ")
     assert expected in refusal
-
-
-@pytest.mark.parametrize(
-    ("changes", "warning"),
-    [
-        ({"defaultsVersion": 1}, "notify has no effect without backups or monitoring."),
-        (
-            {"monitoring": True},
-            "The e-mail address in notify does not receive alerts from monitoring",
-        ),
-    ],
-)
-def test_an_address_that_gets_nothing_is_named(changes, warning):
-    loaded = environments.load_settings("dev", notify="team@example.org", **changes)
-
-    assert any(text.startswith(warning) for text in loaded.list_warnings())
 
 
 def test_an_encrypted_notify_has_a_valid_sample():

@@ -14,7 +14,6 @@ _URLS = ["https://notes.example.org/health", "http://notes.example.org:8080"]
 _RULE = "azure-native:monitor:MetricAlert"
 _STOPS = "azure-native:monitor:ActivityLogAlert"
 _TEST = "azure-native:applicationinsights:WebTest"
-_UNTOLD = "is protected, but nobody is alerted about an outage."
 
 
 @pytest.fixture(scope="module")
@@ -144,17 +143,3 @@ def test_a_url_that_cannot_raise_an_alert_is_refused(changes, expected):
 
     assert refusal.startswith("Pulumi.dev.yaml: azure-swarm:availabilityUrls")
     assert expected in refusal
-
-
-@pytest.mark.parametrize(
-    ("changes", "warns"),
-    [
-        ({"protect": True}, True),
-        ({"protect": True, "notify": _HOOK}, False),
-        ({}, False),
-    ],
-)
-def test_a_protected_stack_without_notify_warns(changes, warns):
-    warnings = environments.load_settings("dev", **changes).list_warnings()
-
-    assert any(_UNTOLD in text for text in warnings) == warns

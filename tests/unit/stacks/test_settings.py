@@ -39,9 +39,11 @@ def test_the_schema_declares_every_setting():
 def test_every_setting_has_a_type_a_description_and_a_default(key):
     entry = environments.read_schema()[key]
 
-    # Pulumi has no type for a list of numbers and strings.
+    # Pulumi has no type for a list of numbers and strings, or for a boolean that may be `auto`.
     types = ("string", "integer", "boolean", "array", "object")
-    assert entry.get("type") in ([None] if key == "publicPorts" else types)
+    assert entry.get("type") in (
+        [None] if key in ("accessLogs", "publicPorts") else types
+    )
     assert entry["description"].endswith(".")
     assert "default" in entry
 
@@ -436,10 +438,6 @@ def test_conflicting_settings_are_refused_with_file_and_key(changes, refusal):
     ("changes", "warning"),
     [
         ({}, ""),
-        (
-            {"alertmanagerConfig": "{route: {}, receivers: []}"},
-            "alertmanagerConfig has no effect while monitoring is off: nobody gets alerts.",
-        ),
         (
             {"availabilitySets": True, "zones": ["1"]},
             "availabilitySets has no effect with zones, "
