@@ -14,7 +14,7 @@ from azure_swarm.cli import commands, declarations
 _FIRST = ("init", "up", "status")
 # Later options made abbreviations of these flags ambiguous, such as `up --a`. Scripts may
 # use those abbreviations, so these flags take precedence.
-_PREFERRED_FLAGS = ("--admit", "--cloud", "--from", "--pin", "--stack")
+_PREFERRED_FLAGS = ("--admit", "--cloud", "--from", "--pin", "--stack", "--tail")
 _HEAD = """\
 usage: {program} [-s STACK] [--cloud azure] COMMAND [OPTIONS]
 

@@ -45,7 +45,7 @@ def url(user):
         ("docs/everyday.md#inspect-the-environment", "http://127.0.0.1:"),
         ("docs/everyday.md#restart-a-service", "notes_web"),
         ("docs/everyday.md#use-pulumi-itself", "notes_web:80"),
-        ("docs/logs.md#read-a-services-logs", "notes serves its first version"),
+        ("docs/logs.md#read-the-logs", "notes serves its first version"),
         ("docs/troubleshooting.md#diagnose-a-problem", '"findings": []'),
         ("docs/everyday.md#run-a-command-once", "HOSTNAME="),
         ("docs/people.md#audit-logins", "Accepted publickey for azureuser"),

@@ -124,11 +124,20 @@ def open_host(host, others=None):
     )
 
 
-def read(host, service, *, since="", tail="", code=0, others=None):
+def read(host, service, *, since="", tail="", until="", code=0, others=None):
     """Return the texts that the command prints."""
     with contextlib.redirect_stdout(io.StringIO()) as output:
         assert (
-            logs.run(open_host(host, others), service, since, False, True, tail) == code
+            logs.run(
+                open_host(host, others),
+                service.split(),
+                since,
+                False,
+                True,
+                tail,
+                until,
+            )
+            == code
         )
     return [json.loads(line)["text"] for line in output.getvalue().splitlines()]
 
@@ -153,6 +162,23 @@ def test_the_first_of_twenty_crashes_is_shown(host):
     assert read(host, "shop_crash") == crashes
 
 
+def test_a_window_has_the_same_lines_before_and_after_the_removal(host):
+    script = "echo a; echo b; echo c; sleep 2; >/tmp/middle; sleep 2; echo d"
+    run_once(host, "shop_window", script)
+    middle = host.run("stat --format=%Y /tmp/middle")
+
+    def read_windows():
+        return (
+            read(host, "window", until=middle),
+            read(host, "window", until=middle, tail="2"),
+            read(host, "window", since=middle, until="0s"),
+        )
+
+    assert read_windows() == (["a", "b", "c"], ["b", "c"], ["d"])
+    remove(host, "shop_window")
+    assert read_windows() == (["a", "b", "c"], ["b", "c"], ["d"])
+
+
 def test_the_journal_is_capped_and_works_after_a_reboot(host):
     run_once(host, "shop_before", "echo before")
     remove(host, "shop_before")
@@ -166,6 +192,23 @@ def test_the_journal_is_capped_and_works_after_a_reboot(host):
     assert ", max 1G, " in host.run("journalctl --namespace containers").replace(
         ".0G", "G"
     )
+
+
+def test_a_log_that_has_ended_still_expires(host):
+    namespace = container_logs.REQUESTS
+    unit = f"swarm-expire-logs@{namespace}"
+    socket = container_logs.get_socket(namespace)
+    host.run(f"logger --socket {socket} --tag sites_proxy.1.a last request")
+    wait_for(lambda: read(host, "sites_proxy") == ["last request"], 30, "it is stored")
+
+    host.run(f"systemctl stop systemd-journald@{namespace}; systemctl start {unit}")
+    assert read(host, "sites_proxy") == ["last request"]
+    # The clock of a container cannot be set, so the maximum age shrinks instead.
+    host.run("sed -i s/=8d/=1us/ /etc/systemd/system/swarm-expire-logs@.service")
+    host.run(f"systemctl daemon-reload; systemctl start {unit}")
+
+    assert "last request" not in host.run(f"journalctl --namespace {namespace}")
+    assert host.succeeds(f"systemctl is-active {unit}.timer")
 
 
 def test_any_bytes_are_the_same_before_and_after_the_removal(host):
@@ -197,7 +240,7 @@ def test_a_burst_is_not_rate_limited(host):
 
 
 def test_more_removed_tasks_than_one_batch_are_read(host):
-    send = f"logger --socket {container_logs.SOCKET} --tag shop_many.1.$n $n"
+    send = f"logger --socket {container_logs.get_socket(container_logs.CONTAINERS)} --tag shop_many.1.$n $n"
     host.run(f"for n in $(seq 450); do {send}; done")
 
     wait_for(lambda: len(read(host, "many")) == 450, 30, "all are read")
@@ -256,7 +299,7 @@ def test_following_shows_each_line_of_new_tasks_once(host):
                 raise BrokenPipeError
 
     with contextlib.redirect_stdout(Head()) as output, pytest.raises(BrokenPipeError):
-        logs.run(open_host(host), "follow", "", True, False)
+        logs.run(open_host(host), ["follow"], "", True, False)
     remove(host, "shop_follow")
 
     texts = re.findall(r"\| (.*)", output.getvalue())

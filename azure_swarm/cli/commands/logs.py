@@ -1,13 +1,17 @@
-"""Show a service's logs."""
+"""Show the logs of all services, or of the named services."""
 
+import asyncio
 import contextlib
+import dataclasses
 import datetime
 import json
 import re
+from collections.abc import Callable, Sequence
 
 from azure_swarm import operate
+from azure_swarm.operate import terminal
 from azure_swarm.operate.access import personal_logins
-from azure_swarm.operate.logs import entries, host_logs, service_logs
+from azure_swarm.operate.logs import entries, prefixes, service_logs
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
@@ -19,6 +23,8 @@ _UNIT_SECONDS = {
     "s": 1,
     "m": 60,
     "h": 3600,
+    "d": 86_400,
+    "w": 604_800,
 }
 _AMOUNT = re.compile(rf"([\d.]+)({'|'.join(_UNIT_SECONDS)})")
 _DATE_WITH_ZONE = re.compile(r"^(\d{4}-\d\d-\d\d)(?=[Z+-])")
@@ -26,29 +32,49 @@ _EPOCH = datetime.datetime.fromtimestamp(0, datetime.UTC)
 
 
 def run(
-    stack: Stack, service: str, since: str, follow: bool, as_json: bool, tail: str = ""
+    stack: Stack,
+    names: Sequence[str] | None,
+    since: str,
+    follow: bool,
+    as_json: bool,
+    tail: str = "",
+    until: str = "",
+    timestamps: bool = False,
+    no_log_prefix: bool = False,
 ) -> int:
-    """Print the logs of all of a service's tasks in time order, and then `follow` them."""
-    earliest = _read_since(since)
+    """Print the logs of the services' tasks in time order, and then `follow` them."""
+    earliest = _read_time("SINCE", since)
+    latest = _read_time("UNTIL", until)
+    if latest and latest < earliest:
+        raise operate.OptionError("UNTIL", f"a later time than {since}", until)
     count = _read_tail(tail)
 
-    def show(entry: entries.Entry) -> None:
+    def choose_format(selected: Sequence[str]) -> Callable[[entries.Entry], str]:
         if as_json:
-            print(json.dumps(entry._asdict()), flush=follow)
-        else:
-            print(
-                f"{entry.time} {entry.task}@{entry.host}    | {entry.text}",
-                flush=follow,
-            )
+            return lambda entry: json.dumps(entry._asdict())
+        if no_log_prefix:
+            return lambda entry: entry.text
+        rules = stack.readable_defaults
+        is_short = terminal.is_interactive() or rules.shortens_log_prefixes
+        if is_short and not timestamps:
+            return prefixes.ShortLines(stack.public.swarm.services, selected).make
+        return prefixes.make_full_line
 
     async def read(hosts: Hosts) -> int:
         logs = service_logs.ServiceLogs(stack.public, hosts)
-        selection = host_logs.Selection(
-            await logs.find_service(service), earliest, count
+        selection = dataclasses.replace(
+            await logs.select(names or ()), since=earliest, until=latest, tail=count
         )
+        make_line = choose_format(selection.services)
+
+        def show(entry: entries.Entry) -> None:
+            print(make_line(entry), flush=follow)
+
         await logs.read(selection, show)
         if follow:
-            await logs.follow(selection, show)
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(_count_seconds_to(latest)):
+                    await logs.follow(selection, show)
         return 0 if logs.is_complete else 1
 
     connected = personal_logins.open_stack(stack, stack.public)
@@ -56,8 +82,16 @@ def run(
     if not follow:
         return connected.connect(read)
     with contextlib.suppress(KeyboardInterrupt):
-        connected.connect(read)
+        return connected.connect(read)
     return 0
+
+
+def _count_seconds_to(time: str) -> float | None:
+    """Return the time until an `Entry.time`, or None for an empty string."""
+    if not time:
+        return None
+    now = datetime.datetime.now(datetime.UTC)
+    return (datetime.datetime.fromisoformat(time) - now).total_seconds()
 
 
 def _read_tail(tail: str) -> int | None:
@@ -68,15 +102,15 @@ def _read_tail(tail: str) -> int | None:
     return int(tail)
 
 
-def _read_since(since: str) -> str:
-    """Return the earliest `Entry.time` that the option allows, or an empty string."""
-    if not since:
+def _read_time(option: str, text: str) -> str:
+    """Return the `Entry.time` that an option names, or an empty string."""
+    if not text:
         return ""
     try:
-        return entries.format_time(max(_parse_moment(since), _EPOCH))
+        return entries.format_time(max(_parse_moment(text), _EPOCH))
     except (ValueError, OverflowError, OSError) as error:
-        expected = "an age such as 10m or 48h, or a time such as 2026-12-23T10:00:00Z"
-        raise operate.OptionError("SINCE", expected, since) from error
+        expected = "an age such as 10m or 2d, or a time such as 2026-12-23T10:00:00Z"
+        raise operate.OptionError(option, expected, text) from error
 
 
 def _parse_moment(text: str) -> datetime.datetime:

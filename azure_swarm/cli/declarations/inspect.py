@@ -1,6 +1,6 @@
 """Declares the commands that inspect a deployed stack."""
 
-from azure_swarm.cli.schema import JSON, SERVICE, Command, Option, Subject, Switch
+from azure_swarm.cli.schema import JSON, Command, Names, Option, Subject, Switch
 
 COMMANDS = {
     "doctor": Command(
@@ -30,28 +30,37 @@ COMMANDS = {
     ),
     "logs": Command(
         Subject.LOOK,
-        summary="Show a service's logs.",
+        summary="Show the logs of all services, or of the named services.",
         details="""
             The command reads all hosts directly, so it works without a quorum. If it
             cannot read a host, it shows the logs of the other hosts, names that host,
-            and exits with 1.
+            and exits with 1. The service sites_proxy has the request log.
         """,
         examples=[
-            "logs web --since 10m",
-            "logs web --tail 100",
-            "logs web --follow",
+            "logs --since 10m",
+            "logs web worker --follow",
+            "logs web --since 25h --until 1d",
+            "logs sites_proxy --tail 100",
         ],
         options=[
-            SERVICE,
-            Option(
-                "--since", "show only logs newer than this age or time, such as 10m"
+            Names(
+                "--service",
+                "the services, such as web; default: all",
+                parameter="names",
+                is_positional=True,
             ),
+            Option("--since", "skip lines before this age or time, such as 10m or 2d"),
+            Option("--until", "skip lines after this age or time"),
             Option(
                 "--tail",
                 "show only this many of the latest lines, such as 100",
                 short="-n",
             ),
             Switch("--follow", "stream new log lines until Ctrl-C", short="-f"),
+            Switch(
+                "--timestamps", "show the exact time, the task and the host", short="-t"
+            ),
+            Switch("--no-log-prefix", "show only the text of each line"),
             JSON,
         ],
         connects_without_secrets=True,

@@ -4,11 +4,12 @@ import asyncio
 import contextlib
 import dataclasses
 import json
+import re
 import shlex
 from collections.abc import AsyncGenerator, Callable, Iterator, Sequence
 
 from azure_swarm.boot import container_logs
-from azure_swarm.engine_api import ApiObject
+from azure_swarm.engine_api import ApiObject, routing
 from azure_swarm.operate import terminal
 from azure_swarm.operate.logs import entries
 from azure_swarm.providers import kit
@@ -24,16 +25,18 @@ _POLL_SECONDS = 1
 _SERVICE_LABEL = "com.docker.swarm.service.name"
 # Docker returns 409 for a container that it is removing.
 _REMOVED = (GONE, 409)
-_JOURNAL = f"sudo journalctl --namespace {container_logs.NAMESPACE} --quiet"
+# Docker returns 501 for a log driver such as `none`.
+_UNREADABLE = 501
+_JOURNAL = "sudo journalctl --namespace {namespace} --quiet"
 # An entry's identifier is the name of its container: SERVICE.SLOT.TASK.
-_LIST_JOURNAL = f"""\
-[ -S {container_logs.SOCKET} ] || exit 0
-names=$({_JOURNAL} --field SYSLOG_IDENTIFIER) || exit
+_LIST_JOURNAL = """\
+[ -S {socket} ] || exit 0
+names=$({journal} --field SYSLOG_IDENTIFIER) || exit
 echo "$names" | grep -F ."""
 # journalctl slows down with the number of matches, and a crash loop leaves thousands of names.
 # The empty line after each batch shows that the host still responds.
 _READ_JOURNAL = """\
-{listing} | grep {pattern} | grep -vxF {skipped} | sed s/^/SYSLOG_IDENTIFIER=/ |
+{listing} | grep -E {pattern} | grep -vxF {skipped} | sed s/^/SYSLOG_IDENTIFIER=/ |
 xargs -r -n 200 sh -c '{journal} {options} "$@" && echo' sh"""
 
 Use = Callable[[entries.Entry], None]
@@ -41,12 +44,23 @@ Use = Callable[[entries.Entry], None]
 
 @dataclasses.dataclass(frozen=True)
 class Selection:
-    """The filter of a `logs` command: the service, the start time and the number of lines."""
+    """The filter of a `logs` command: the services, the time window and the number of lines."""
 
-    service: str
-    since: str
+    services: Sequence[str]
+    applications: Sequence[str] = ()
+    """The applications whose other services count too, such as new and removed services."""
+    since: str = ""
     """The earliest `Entry.time`, or an empty string."""
-    tail: int | None
+    until: str = ""
+    """The latest `Entry.time`, or an empty string."""
+    tail: int | None = None
+
+    @property
+    def pattern(self) -> str:
+        """The regular expression for the beginning of the containers' names."""
+        prefixes = [f"{service}[.]" for service in self.services]
+        prefixes += [f"{application}_" for application in self.applications]
+        return f"({'|'.join(prefixes)})"
 
 
 class HostLogs:
@@ -60,6 +74,7 @@ class HostLogs:
         self.has_containers = False
         # The time of the latest entry that was read, by task.
         self._latest: dict[str, str] = {}
+        self._unreadable: set[str] = set()
 
     async def list_services(self) -> set[str]:
         """List the services that have logs on this host."""
@@ -67,14 +82,16 @@ class HostLogs:
         with self._recording_failure():
             await self._hosts.engine(self._host)
             with self._recording_failure():
-                names += await self._list_containers(_SERVICE_LABEL)
-            parts = self._hosts.stream(self._host, f"{_LIST_JOURNAL} || true")
-            listing = b"".join([part async for part in _limit_silence(parts)])
-            names += listing.decode(errors="replace").split()
+                names += await self._list_containers("")
+            for namespace in container_logs.NAMESPACES:
+                command = f"{_make_listing(namespace)} || true"
+                parts = _limit_silence(self._hosts.stream(self._host, command))
+                listing = b"".join([part async for part in parts])
+                names += listing.decode(errors="replace").split()
         return {name.partition(".")[0] for name in names}
 
     async def read(self, selection: Selection, use: Use) -> None:
-        """Call `use` for each of a service's existing log entries on this host.
+        """Call `use` for each existing log entry of the selected services on this host.
 
         The entries are unsorted, and may exceed the `--tail` limit.
         """
@@ -84,8 +101,12 @@ class HostLogs:
             names: list[str] = []
             # The journal is still readable when Docker is down.
             with self._recording_failure():
-                names += await self._list_containers(_make_label(selection))
+                names += await self._list_containers(selection.pattern)
             self.has_containers = bool(names)
+
+            # Docker has only the latest lines of a request log, and continues after the journal.
+            if re.match(selection.pattern, f"{routing.PROXY}."):
+                await self._read_journal(container_logs.REQUESTS, selection, [], use)
 
             readings = (self._read_container(name, selection, use) for name in names)
             skipped = [
@@ -95,12 +116,12 @@ class HostLogs:
                 )
                 if has_ended or entries.name_task(name) in self._latest
             ]
-            await self._read_journal(selection, skipped, use)
+            await self._read_journal(container_logs.CONTAINERS, selection, skipped, use)
 
     async def follow(
         self, selection: Selection, use: Use, group: asyncio.TaskGroup
     ) -> None:
-        """Stream a service's new log entries on this host to the callback `use`, until cancelled.
+        """Stream the selected new log entries on this host to `use`, until cancelled.
 
         The stream continues where `read` stopped, includes tasks that start later, and resumes
         after a lost connection.
@@ -121,7 +142,7 @@ class HostLogs:
             responded = responds
             responds = False
             with self._recording_failure():
-                containers = await self._list_containers(_make_label(selection))
+                containers = await self._list_containers(selection.pattern)
                 responds = True
                 for name in containers.keys() - handled:
                     group.create_task(
@@ -135,10 +156,11 @@ class HostLogs:
                 self.failure = ""
             await asyncio.sleep(_POLL_SECONDS)
 
-    async def _list_containers(self, label: str) -> dict[str, ApiObject]:
-        """List the running and stopped containers that have a label, by name."""
+    async def _list_containers(self, pattern: str) -> dict[str, ApiObject]:
+        """Return the tasks' running and stopped containers whose names begin with a pattern."""
         engine = await self._hosts.engine(self._host)
-        query = {"all": "true", "filters": json.dumps({"label": [label]})}
+        filters = {"label": [_SERVICE_LABEL], "name": [f"^/?{pattern}"]}
+        query = {"all": "true", "filters": json.dumps(filters)}
         async with asyncio.timeout(SILENCE_SECONDS):
             listed = await engine.request("GET", "/containers/json", query=query)
         # A container that Docker is removing has no name.
@@ -156,7 +178,10 @@ class HostLogs:
             query["since"] = entries.make_unix_time(latest, plus_nanoseconds=1)
         elif selection.since:
             query["since"] = entries.make_unix_time(selection.since)
-        if selection.tail is not None:
+        if selection.until:
+            query["until"] = entries.make_unix_time(selection.until)
+        # Docker takes the tail of the whole log, even if that is after `until`.
+        elif selection.tail is not None:
             # Following continues after the latest entry, so even a tail of 0 must read it.
             query["tail"] = str(max(selection.tail, 1))
         if follow:
@@ -173,27 +198,39 @@ class HostLogs:
                         self._accept(entry, selection, use)
                 return True
             except EngineError as error:
-                if error.status not in _REMOVED:
+                if error.status == _UNREADABLE and selection.applications:
+                    self._note_unreadable(name)
+                elif error.status not in _REMOVED:
                     raise
         return False
 
+    def _note_unreadable(self, container: str) -> None:
+        """Mention once that a service which the user did not name has no logs to read."""
+        service = container.partition(".")[0]
+        if service not in self._unreadable:
+            self._unreadable.add(service)
+            terminal.log(
+                f"The log driver of {service} keeps no logs on host '{self._host}'."
+            )
+
     async def _read_journal(
-        self, selection: Selection, skipped: Sequence[str], use: Use
+        self, namespace: str, selection: Selection, skipped: Sequence[str], use: Use
     ) -> None:
-        """Read a service's log entries from the journal, except those of `skipped` containers."""
+        """Read the selected entries from a journal, except those of `skipped` containers."""
         options = "--all --output json --output-fields MESSAGE,SYSLOG_IDENTIFIER"
-        # Given both options, older versions of journalctl print the first lines, not the last.
+        if selection.until:
+            options += f" --until {_make_journal_time(selection.until)}"
+        # With a time too, older versions of journalctl print the first lines, not the last.
         if selection.tail is not None:
             options += f" --lines {selection.tail}"
+            options += " --reverse" if selection.until else ""
         elif selection.since:
-            options += (
-                f" --since @{entries.make_unix_time(selection.since).partition('.')[0]}"
-            )
+            options += f" --since {_make_journal_time(selection.since)}"
         command = _READ_JOURNAL.format(
-            listing=_LIST_JOURNAL,
-            pattern=shlex.quote(f"^{selection.service}[.]"),
+            listing=_make_listing(namespace),
+            pattern=shlex.quote(f"^{selection.pattern}"),
             skipped=shlex.quote("\n".join(skipped)),
-            journal=_JOURNAL,
+            journal=_JOURNAL.format(namespace=namespace),
             options=options,
         )
         parts = _limit_silence(self._hosts.stream(self._host, command))
@@ -202,7 +239,7 @@ class HostLogs:
 
     def _accept(self, entry: entries.Entry, selection: Selection, use: Use) -> None:
         self._latest[entry.task] = max(entry.time, self._latest.get(entry.task, ""))
-        if entry.time >= selection.since:
+        if selection.since <= entry.time <= (selection.until or entry.time):
             use(entry)
 
     @contextlib.contextmanager
@@ -217,8 +254,17 @@ class HostLogs:
                 )
 
 
-def _make_label(selection: Selection) -> str:
-    return f"{_SERVICE_LABEL}={selection.service}"
+def _make_listing(namespace: str) -> str:
+    """Return the commands that list the containers with entries in a journal namespace."""
+    return _LIST_JOURNAL.format(
+        socket=container_logs.get_socket(namespace),
+        journal=_JOURNAL.format(namespace=namespace),
+    )
+
+
+def _make_journal_time(time: str) -> str:
+    """Return an `Entry.time` as journalctl reads it, which is in whole microseconds."""
+    return f"@{entries.make_unix_time(time)[:-3]}"
 
 
 async def _limit_silence(

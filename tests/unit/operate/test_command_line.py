@@ -105,9 +105,10 @@ def test_the_examples_of_a_command_are_command_lines(name, calls):
 @pytest.mark.parametrize(
     ("line", "expected"),
     [
-        ("logs web", {"service": "web"}),
-        ("logs --service web", {"service": "web"}),
-        ("logs -fn 5 web", {"service": "web", "follow": True, "tail": "5"}),
+        ("logs web", {"names": ["web"]}),
+        ("logs --service web", {"names": ["web"]}),
+        ("logs -fn 5 web db", {"names": ["web", "db"], "follow": True, "tail": "5"}),
+        ("logs --t 5 -t", {"names": None, "tail": "5", "timestamps": True}),
         ("status -w", {"watch": True}),
         ("up blog -y -v", {"application": "blog", "verbose": True}),
         ("restore a -s test b", {"names": ["a", "b"]}),

@@ -28,7 +28,7 @@ _OPTIONS = {
     "backups": {"as_json": False},
     "exec": {"service": "web", "cmd": ""},
     "forward": {"service": "web", "port": "80"},
-    "logs": {"service": "web", "since": "", "follow": False, "as_json": False},
+    "logs": {"names": ["web"], "since": "", "follow": False, "as_json": False},
     "releases": {"as_json": False},
     "ssh": {"host": "worker-0", "cmd": ""},
 }

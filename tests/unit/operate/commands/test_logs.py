@@ -6,13 +6,16 @@ import dataclasses
 import datetime
 import decimal
 import json
+import re
+import shlex
 import tracemalloc
 
 import pytest
 
-from azure_swarm import operate
+from azure_swarm import defaults, operate
 from azure_swarm.cli.commands import logs
-from azure_swarm.operate.logs import entries, host_logs
+from azure_swarm.operate import stacks, terminal
+from azure_swarm.operate.logs import entries, host_logs, prefixes
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
 from tests.doubles import virtual_time
 from tests.doubles.fake_pulumi import open_stack
@@ -48,6 +51,7 @@ class Host:
         self.state = "up"
         self.containers = {}
         self.journal = {}
+        self.requests = {}
         self._swarm = swarm
 
     async def reach(self):
@@ -69,12 +73,11 @@ class Host:
                 }
                 return {"Swarm": swarm}
             return [{"Spec": {"Name": name}} for name in self._swarm.services]
-        (label,) = json.loads(query["filters"])["label"]
-        service = label.partition("=")[2]
+        (pattern,) = json.loads(query["filters"])["name"]
         return [
             {"Names": [f"/{name}"], "State": container.state}
             for name, container in self.containers.items()
-            if service in ("", name.partition(".")[0])
+            if re.search(pattern, name)
         ]
 
     async def stream(self, path, *, query):
@@ -82,12 +85,13 @@ class Host:
         if container.error:
             raise container.error
         since = decimal.Decimal(query.get("since", 0)) - int(START.timestamp())
+        until = decimal.Decimal(query.get("until", 10**12)) - int(START.timestamp())
         sent = set(list(container.lines)[: -int(query.get("tail", 10**9))])
         while True:
             await self.reach()
             for second in sorted(container.lines.keys() - sent):
                 sent.add(second)
-                data = container.encode(second) if second >= since else b""
+                data = container.encode(second) if since <= second <= until else b""
                 # The network cuts a stream anywhere.
                 for start in range(0, len(data), 7):
                     yield data[start : start + 7]
@@ -115,10 +119,11 @@ class Swarm:
         host = await self.engine(name)
         if host.state == "frozen":
             await host.reach()
-        for container, lines in host.journal.items():
+        journal = host.requests if "--namespace requests" in command else host.journal
+        for container, lines in journal.items():
             if "--output json" not in command:
                 yield f"{container}\n".encode()
-            elif container not in command:
+            elif container not in command and _matches(command, container):
                 for second, text in lines.items():
                     record = {
                         "__REALTIME_TIMESTAMP": f"{int(START.timestamp()) + second}000000",
@@ -126,6 +131,11 @@ class Swarm:
                         "MESSAGE": text,
                     }
                     yield f"{json.dumps(record)}\n\n".encode()
+
+
+def _matches(command, container):
+    pattern = shlex.split(command.partition("grep -E ")[2].partition(" | ")[0])[0]
+    return re.search(pattern, container)
 
 
 @pytest.fixture
@@ -139,7 +149,9 @@ def swarm():
     return made
 
 
-def run(swarm, service="web", *, since="", tail="", as_json=False, story=None):
+def run(
+    swarm, service="web", *, since="", tail="", as_json=False, story=None, **options
+):
     """Run the command. With a story, follow the logs, and press Ctrl-C at its end."""
 
     async def follow(work):
@@ -159,20 +171,139 @@ def run(swarm, service="web", *, since="", tail="", as_json=False, story=None):
         raise KeyboardInterrupt
 
     stack = open_stack(test_sessions.make_stack(), connect=connect)
-    return logs.run(stack, service, since, story is not None, as_json, tail)
+    return logs.run(
+        stack, service.split(), since, story is not None, as_json, tail, **options
+    )
 
 
 def read_texts(output):
-    return [line.partition("    | ")[2] for line in output.split("\n")[:-1]]
+    return [line.partition(" | ")[2] for line in output.split("\n")[:-1]]
 
 
-def test_lines_of_all_hosts_are_merged_by_time_in_dockers_format(swarm, capsys):
+@pytest.mark.parametrize(
+    ("version", "first"),
+    [
+        (2, "2026-12-23T10:00:01.000000000Z shop_web.1.0123456789ab@worker-0    | a\n"),
+        (3, "2026-12-23T10:00:01Z web.1 | a\n"),
+    ],
+)
+def test_lines_of_all_hosts_are_merged_by_time(
+    swarm, capsys, monkeypatch, version, first
+):
+    monkeypatch.setattr(stacks.Stack, "defaults", defaults.Defaults(version))
+
     assert run(swarm) == 0
 
     out, err = capsys.readouterr()
-    first = "2026-12-23T10:00:01.000000000Z shop_web.1.0123456789ab@worker-0    | a\n"
     assert out.startswith(first)
     assert (read_texts(out), err) == (["a", "b", "c", "d"], "")
+
+
+@pytest.fixture
+def busy(swarm):
+    """The swarm with a new service, a proxy and a preview environment."""
+    containers = swarm.hosts["worker-0"].containers
+    containers["shop_worker.1.w"] = Container({5: b"job\n"})
+    containers["pr-12_web.1.p"] = Container({6: b"preview\n"})
+    containers["sites_proxy.x7k2.s"] = Container({8: b"GET 8\n", 9: b"GET 9\n"})
+    swarm.services += ["shop_worker", "pr-12_web", "sites_proxy"]
+    return swarm
+
+
+def test_without_a_service_all_services_of_the_applications_are_merged(busy, capsys):
+    busy.hosts["manager-1"].journal["shop_removed.1.r"] = {0: "gone"}
+
+    assert run(busy, "") == 0
+
+    assert read_texts(capsys.readouterr().out) == ["gone", *"abcd", "job"]
+
+
+def test_several_services_are_merged(busy, capsys):
+    run(busy, "worker pr-12_web shop_worker")
+
+    assert read_texts(capsys.readouterr().out) == ["job", "preview"]
+
+
+def test_a_service_without_logs_does_not_fail_the_logs_of_all(busy, capsys):
+    busy.hosts["worker-0"].containers["shop_worker.1.w"].error = EngineError(501, "no")
+
+    assert run(busy, "") == 0
+
+    out, err = capsys.readouterr()
+    assert read_texts(out) == list("abcd")
+    assert err == "The log driver of shop_worker keeps no logs on host 'worker-0'.\n"
+
+
+@pytest.mark.parametrize(
+    ("options", "line"),
+    [
+        ({}, "2026-12-23T10:00:04Z web.1         | d"),
+        ({"no_log_prefix": True}, "d"),
+        (
+            {"timestamps": True},
+            "2026-12-23T10:00:04.000000000Z shop_web.1.0123456789ab@worker-0    | d",
+        ),
+    ],
+)
+def test_the_prefix_on_a_terminal_is_short(busy, capsys, monkeypatch, options, line):
+    monkeypatch.setattr(terminal, "is_interactive", lambda: True)
+    monkeypatch.setattr(stacks.Stack, "defaults", defaults.Defaults(2))
+
+    run(busy, "web shop_worker", tail="2", **options)
+
+    assert capsys.readouterr().out.splitlines()[0] == line
+
+
+def test_the_task_of_a_global_service_is_named_after_its_host():
+    lines = prefixes.ShortLines(["sites_proxy"], [])
+    time = entries.format_time(START)
+
+    line = lines.make(entries.Entry(time, "sites_proxy.x7k2.s", "worker-0-3fa9c1", "a"))
+
+    assert line == "2026-12-23T10:00:00Z sites_proxy.worker-0 | a"
+
+
+def test_the_request_log_has_the_lines_that_docker_has_dropped(busy, capsys):
+    requests = {"sites_proxy.x7k2.s": {7: "GET 7", 8: "GET 8"}}
+    busy.hosts["worker-0"].requests = {"sites_proxy.x7k2.o": {1: "GET 1"}, **requests}
+
+    run(busy, "sites_proxy")
+
+    assert read_texts(capsys.readouterr().out) == ["GET 1", "GET 7", "GET 8", "GET 9"]
+
+
+@pytest.mark.parametrize(
+    ("options", "texts"),
+    [
+        ({"until": "2026-12-23T10:00:02Z"}, "ab"),
+        ({"until": "2026-12-23T10:00:02Z", "tail": "1"}, "b"),
+        ({"since": "2026-12-23T10:00:02Z", "until": "2026-12-23T10:00:03Z"}, "bc"),
+        ({"since": "9999w", "until": "2026-12-23T10:00:01Z"}, "a"),
+        ({"until": "36500d"}, ""),
+    ],
+)
+def test_until_ends_the_window_before_the_tail_is_taken(swarm, capsys, options, texts):
+    swarm.hosts["worker-0"].journal["shop_web.1.old"] = {9: "too new"}
+
+    run(swarm, **options)
+
+    assert read_texts(capsys.readouterr().out) == list(texts)
+
+
+def test_a_window_that_ends_before_it_begins_is_refused(swarm):
+    with pytest.raises(
+        operate.ToolError, match=r"^UNTIL must be a later time than 1h; got '1d'"
+    ):
+        run(swarm, since="1h", until="1d")
+
+
+def test_following_ends_at_a_past_until(swarm, capsys):
+    def add_line():
+        swarm.hosts["worker-0"].containers[TASK].lines[0] = b"late\n"
+
+    run(swarm, until="2026-12-23T10:00:01Z", story=[add_line])
+
+    assert read_texts(capsys.readouterr().out) == ["a"]
 
 
 def test_json_names_time_task_and_host(swarm, capsys):
@@ -219,7 +350,7 @@ def test_since_takes_dockers_notations(swarm, capsys, since, texts):
     assert printed == ["too old"] * since.endswith("s") + list(texts)
 
 
-@pytest.mark.parametrize("since", ["yesterday", "-5m", "2d", "2026-13-45", "1.2.3s"])
+@pytest.mark.parametrize("since", ["yesterday", "-5m", "2y", "2026-13-45", "1.2.3s"])
 def test_an_invalid_time_is_refused(swarm, since):
     with pytest.raises(operate.ToolError, match=f"^SINCE must be .*; got '{since}'.$"):
         run(swarm, since=since)
