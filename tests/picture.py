@@ -12,7 +12,7 @@ from tests import browser
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[1]
 _WIDTH = 1200
-_HEIGHT = 740
+_HEIGHT = 900
 _SECONDS = 60.0
 
 
@@ -45,6 +45,8 @@ def main() -> None:
             for name, dark in {"page": False, "page-dark": True}.items():
                 tab.open(url, _WIDTH, _HEIGHT, dark)
                 tab.wait_for("Healthy", _SECONDS)
+                # A service's CPU usage appears with the second measurement.
+                tab.wait_for(" vCPU\n", _SECONDS)
                 tab.save_picture(CHECKOUT / f"docs/{name}.png")
         finally:
             # As Ctrl-C does.

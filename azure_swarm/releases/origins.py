@@ -95,6 +95,13 @@ def contains_commit(folder: pathlib.Path, commit: str) -> bool:
     return bool(commit) and _ask_git(folder, "merge-base", "HEAD", commit) == commit
 
 
+def read_subject(folder: pathlib.Path, commit: str) -> str:
+    """Return the first line of a commit's message; empty if the checkout does not have it."""
+    return _ask_git(
+        folder, "log", "-1", "--format=%s", "--end-of-options", commit, "--"
+    )
+
+
 def _has_changes(path: pathlib.Path) -> bool:
     folder = path if path.is_dir() else path.parent
     status = ["--literal-pathspecs", "status", "--porcelain"]

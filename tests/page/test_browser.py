@@ -1,5 +1,6 @@
 """What a browser makes of the page of `make page`, with the data of stacks in memory."""
 
+import datetime
 import threading
 from typing import Any
 
@@ -34,6 +35,45 @@ UP = {
 OUTPUTS = {
     "ingress": {"shop_web:80": "http://a/"},
     "nodes": [{"name": "worker-0", "role": "worker", "zone": "2"}],
+}
+MARKUP = "<img src=x onerror=alert(1)> Fix the checkout of a basket with many items"
+MEASURED = {
+    "running": [1],
+    "releases": [
+        {
+            "number": number,
+            "time": datetime.datetime.fromtimestamp(
+                NOW - age, datetime.UTC
+            ).isoformat(),
+            "commit": "1a2b3c4d5e",
+            "subject": MARKUP,
+            "person": "Ada",
+            "changed": ["shop_web"],
+        }
+        for number, age in ((2, 450), (1, 86_400))
+    ],
+    "usage": {
+        "hosts": {
+            "worker-0": {
+                "cpus": 0.5,
+                "memory": 2**29,
+                "all_cpus": 2,
+                "all_memory": 2**32,
+            }
+        },
+        "services": {"shop_web": {"cpus": 0.5, "memory": 2**29}},
+    },
+    "traffic": {
+        "end": NOW,
+        "step": 30,
+        "sites": {
+            MARKUP: {
+                "requests": [[NOW - 30, 2], [NOW, 2]],
+                "errors": [[NOW - 30, 0], [NOW, 0.5]],
+                "durations": [[NOW, 0.25]],
+            }
+        },
+    },
 }
 # The lowest contrast of a text and what is behind it, and that text:
 # https://www.w3.org/TR/WCAG22/#dfn-contrast-ratio
@@ -101,7 +141,7 @@ def make_unwell():
         tasks=[*tasks, test_jobs.make_task("failed")],
         read_at=NOW,
     )
-    return make_view({**UP, "running": False}, swarm=swarm)
+    return make_view({**UP, "running": False}, swarm=swarm) | MEASURED
 
 
 @pytest.fixture(scope="module")
@@ -181,6 +221,44 @@ def test_a_job_has_its_last_and_next_run_and_follows_a_failure(tab, served):
     assert "03:00 today failed" in read_row(tab, "job-shop_cleanup")
     assert read_row(tab, "service-shop_cleanup").startswith("shop_cleanup 0/0 ")
     assert tab.messages == []
+
+
+def test_releases_usage_and_requests_are_shown_as_text(tab, served):
+    served.view = make_view() | MEASURED
+
+    tab.open(served.server.url)
+    tab.wait_for("Releases")
+
+    assert (
+        read_row(tab, "release-2")
+        == f"#2{MARKUP} 1a2b3c4d5eAda7 min ago Changed shop_web"
+    )
+    assert "runs now" in read_row(tab, "release-1")
+    assert "CPU 0.50 of 2 vCPUs Memory 512 MiB of 4 GiB" in read_row(
+        tab, "host-worker-0"
+    )
+    assert "512 MiB 0.50 vCPU" in read_row(tab, "service-shop_web")
+    site = read_row(tab, f"site-{MARKUP}")
+    assert site.startswith(f"{MARKUP} 120 a minute now25% with 5xx95% within 250 ms")
+    assert f"25% of the requests to {MARKUP} have failed" in read_row(tab, "state")
+    # The chart shows 15 minutes, so only the newer release is marked, in its middle.
+    marks = "[...document.querySelectorAll('.chart line')].map(one => one.getAttribute('x1'))"
+    assert tab.evaluate(marks) == ["50%"]
+    assert (
+        tab.evaluate("document.querySelector('.chart path.bad').getBBox().height") == 25
+    )
+    assert (tab.evaluate("document.images.length"), tab.messages) == (0, [])
+
+
+def test_a_finished_job_is_not_among_the_tasks(tab, served):
+    finished = samples.make_task("complete", 2, DesiredState="complete", Slot=2)
+    swarm = samples.make_swarm(tasks=[samples.make_task(), finished])
+    served.view = make_view(swarm=swarm)
+
+    tab.open(served.server.url)
+    tab.wait_for("Services")
+
+    assert tab.evaluate("document.querySelector('.tasks').innerText") == "shop_web.1"
 
 
 def test_a_service_has_its_range(tab, served):

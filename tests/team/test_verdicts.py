@@ -11,10 +11,12 @@ import pytest
 from azure_swarm.cli.commands import page
 from azure_swarm.operate import terminal
 from azure_swarm.operate.health import endpoints, inspection
+from azure_swarm.operate.page import history
 from azure_swarm.operate.page.collector import Collector
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import virtual_time
 from tests.team import notes, one_source, outages
+from tests.team.lab import WEB
 from tests.team.model import kills
 
 _EPOCH = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC).timestamp()
@@ -305,3 +307,21 @@ def test_a_failed_first_release_is_not_serving(fast_lab):
     team.fail_migration("v1")
 
     assert "Not healthy: the first release has failed." in team.ada.run("up --yes").text
+
+
+def test_the_dashboard_lists_what_each_release_has_changed(fast_lab, monkeypatch):
+    ada = fast_lab.start({"web": WEB, "cache": {"image": "redis:7"}})
+    ada.must("up --yes")
+    ada.release("v2")
+    shown = []
+    monkeypatch.setattr(
+        page, "run", lambda stack: shown.extend(history.list_releases(stack)) or 0
+    )
+
+    ada.must("page")
+
+    assert [(one["number"], one["changed"]) for one in shown] == [
+        (2, ["notes_web"]),
+        (1, []),
+    ]
+    assert shown[0]["subject"] == ada.git("log", "-1", "--format=%s").strip()

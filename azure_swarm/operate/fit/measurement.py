@@ -2,23 +2,15 @@
 
 import asyncio
 import dataclasses
-import datetime
-import json
-import shlex
-import urllib.parse
 from collections.abc import Collection, Sequence
 
-from azure_swarm.boot import software
-from azure_swarm.engine_api import Task
+from azure_swarm.operate.health import monitoring_api, task_usage
 from azure_swarm.operate.health.observations import Swarm
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 
-_PROMETHEUS = "monitoring_prometheus"
-_QUERY_URL = "http://127.0.0.1:9090/api/v1/query"
 # Query in batches: Prometheus has little memory, and loads all series of a query into it.
 _SERVICES_A_QUERY = 20
-_QUERY_SECONDS = 130
 
 
 @dataclasses.dataclass(frozen=True)
@@ -42,20 +34,18 @@ async def measure(
     Tasks are measured on the named hosts. Prometheus's history takes precedence where it exists.
     """
     failures = []
-    command = f"sh -c {shlex.quote(software.read_file('metrics.sh'))} metrics.sh tasks"
 
-    async def list_tasks(host: str) -> list[str]:
+    async def list_samples(host: str) -> list[task_usage.Sample]:
         try:
-            output = await hosts.run(host, command)
+            return await task_usage.read(hosts, host)
         except kit.ResourceError as error:
             failures.append(f"The tasks on {host} are not measured: {error}")
             return []
-        return output.splitlines()
 
-    listed = await asyncio.gather(*map(list_tasks, names))
-    uses = _read_tasks([line for lines in listed for line in lines])
+    listed = await asyncio.gather(*map(list_samples, names))
+    uses = _summarize([sample for samples in listed for sample in samples])
 
-    if _PROMETHEUS in swarm.specs:
+    if monitoring_api.PROMETHEUS in swarm.specs:
         try:
             uses |= await _ask_prometheus(hosts, swarm)
         except kit.ResourceError as error:
@@ -65,17 +55,15 @@ async def measure(
     return uses, failures
 
 
-def _read_tasks(lines: Sequence[str]) -> dict[str, Use]:
-    """Parse the output of `metrics.sh tasks` into CPU and memory usage by service."""
+def _summarize(samples: Sequence[task_usage.Sample]) -> dict[str, Use]:
+    """Return the highest usage among each service's tasks since they started."""
     uses: dict[str, Use] = {}
-    for line in lines:
-        _, service, now, cpu_seconds, _, memory, *created, _ = line.split()
-        start = datetime.datetime.strptime(" ".join(created), "%Y-%m-%d %H:%M:%S %z")
-        seconds = max(float(now) - start.timestamp(), 1)
-        others = uses.get(service, Use(0, 0, 0))
-        uses[service] = Use(
-            cpus=max(others.cpus, float(cpu_seconds) / seconds),
-            memory=max(others.memory, float(memory)),
+    for sample in samples:
+        seconds = max(sample.time - sample.created, 1)
+        others = uses.get(sample.service, Use(0, 0, 0))
+        uses[sample.service] = Use(
+            cpus=max(others.cpus, sample.cpu_seconds / seconds),
+            memory=max(others.memory, sample.peak_memory),
             seconds=max(others.seconds, seconds),
         )
     return uses
@@ -97,17 +85,10 @@ async def _ask_prometheus(hosts: Hosts, swarm: Swarm) -> dict[str, Use]:
 
     Raise `ResourceError` if Prometheus cannot be queried.
     """
-    tasks = swarm.list_running(_PROMETHEUS)
-    if not tasks:
-        raise kit.ResourceError(f"{_PROMETHEUS} has no running task.")
-    host = swarm.name_node(tasks[0]["NodeID"])
-    container = Task(tasks[0]).container_id
+    api = monitoring_api.locate(hosts, swarm, monitoring_api.PROMETHEUS)
 
     async def ask(query: str) -> dict[str, float]:
-        url = f"{_QUERY_URL}?query={urllib.parse.quote(query)}"
-        command = shlex.join(["docker", "exec", container, "wget", "-qO-", url])
-        answer = json.loads(await hosts.run(host, command, seconds=_QUERY_SECONDS))
-        series = answer["data"]["result"]
+        series = await api.query("query", {"query": query})
         return {item["metric"]["service"]: float(item["value"][1]) for item in series}
 
     uses = {}

@@ -10,7 +10,7 @@ from typing import Any
 
 from azure_swarm.operate.health import inspection, tunnels
 from azure_swarm.operate.health.observations import Observation
-from azure_swarm.operate.page import view
+from azure_swarm.operate.page import history, traffic, usage, view
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
@@ -35,6 +35,9 @@ class Collector:
             os.environ, stack.project.name, stack.name
         )
         self._environment: Mapping[str, Any] = {}
+        self._releases: list[dict[str, Any]] = []
+        self._measurements: Mapping[str, Any] = {}
+        self._meter = usage.Meter()
         self._read_at = 0.0
         # The last `up` at the time when Pulumi's state was read.
         self._known_run = view.Run()
@@ -50,6 +53,8 @@ class Collector:
             # `up` changes the desired state, so drift is expected until it has ended and Pulumi's
             # state has been reloaded.
             "settled": not run.is_alive and run == self._known_run,
+            "releases": self._releases,
+            **self._measurements,
             **self._environment,
         }
 
@@ -71,6 +76,7 @@ class Collector:
             stack.reload()
             stack.require_hosts()
             known = inspection.observe_deployed(stack)
+            self._releases = history.list_releases(stack)
             make_view = view.Maker(stack.name, stack.outputs, stack.export)
             stack.connect(lambda hosts: self._follow(hosts, known, make_view, run))
         except Exception as error:
@@ -94,7 +100,7 @@ class Collector:
             await asyncio.sleep(_HOSTS_SECONDS)
             return await self._observe_again(hosts, known)
 
-        observation = await inspection.add_details(self._stack, hosts, known)
+        observation = await self._add_details(hosts, known)
         self._environment = make_view(observation)
         self._known_run = run
 
@@ -131,7 +137,18 @@ class Collector:
         )
         known = dataclasses.replace(known, answers=answers, sites=sites)
         known = inspection.add_releases(self._stack, known)
-        return await inspection.add_details(self._stack, hosts, known)
+        return await self._add_details(hosts, known)
+
+    async def _add_details(self, hosts: Hosts, known: Observation) -> Observation:
+        """Complete an observation, and meanwhile measure the usage and the sites' requests."""
+        observation: Observation
+        observation, used, requests = await asyncio.gather(
+            inspection.add_details(self._stack, hosts, known),
+            self._meter.measure(hosts, known),
+            traffic.read(hosts, known),
+        )
+        self._measurements = {"usage": used, "traffic": requests}
+        return observation
 
 
 def _get_specs(observation: Observation) -> Mapping[str, Any]:

@@ -58,6 +58,10 @@ class Maker:
             },
             "status": status.make_report(self._deployed, observation),
             "findings": [finding.to_json() for finding in findings],
+            "running": sorted(
+                {one.number for one in observation.releases.by_application.values()}
+            ),
+            "pending_reboots": doctor.list_recent_upgrades(observation),
             "checks": len(doctor.CHECKS),
             "balancer": balancer,
             "costs": self._costs,

@@ -79,6 +79,8 @@ class Machines(memory_swarm.Machines):
             return "1764000000.5\n"
         if "service logs" in command:
             return "one\n\ntwo\n"
+        if command.endswith("metrics.sh tasks"):
+            return ""
         return json.dumps(REPORT) if "python3" in command else f"ran {command}\n"
 
     async def engine(self, host):
