@@ -50,8 +50,8 @@ config:
   alertmanagerConfig:
     type: string
     description: >-
-      Alertmanager's configuration in YAML, which defines who receives alerts. If empty, alerts go to the webhook in
-      `notify`. The value must be encrypted with `pulumi config set --secret`.
+      Alertmanager's configuration in YAML, which defines who receives alerts. If empty, alerts go to the chats and
+      webhooks in `notify`. The value must be encrypted with `pulumi config set --secret`.
     default: ""
   lock:
     type: boolean
@@ -487,6 +487,11 @@ config:
     description: >-
       The version of Traefik's official image: 3.7.0 or a later 3.x version.
     default: "3.7.20"
+  accessLogs:
+    description: >-
+      Whether the proxies log each request, and count the requests for `monitoring`. By default, they do from
+      `defaultsVersion` 3 on. The log contains the clients' IP addresses (docs/logs.md). A change restarts the proxies.
+    default: "auto"
   backups:
     type: object
     description: >-
@@ -497,9 +502,10 @@ config:
   notify:
     type: string
     description: >-
-      A webhook URL or e-mail address that receives alerts (docs/monitoring.md). Azure reports failed or overdue backups
-      and, from `defaultsVersion` 2, outages. A webhook also receives the alerts of `monitoring`. Encrypt the value with
-      `pulumi config set --secret`.
+      The e-mail addresses and webhook URLs that receive alerts, with spaces between them. A URL may have the prefix
+      `slack:`, `teams:` or `discord:`. A chat receives the alerts of `monitoring`. An e-mail address receives Azure's
+      alerts about backups and, from `defaultsVersion` 2, outages. A plain webhook receives both (docs/monitoring.md).
+      Encrypt the value with `pulumi config set --secret`.
     default: ""
   secretExpiry:
     type: string

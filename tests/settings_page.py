@@ -35,8 +35,8 @@ _TITLES = {
     "hosts": "All hosts",
     "vault": "Key vault",
 }
-# Pulumi has no type for a list of numbers and strings.
-_UNTYPED = "publicPorts"
+# Pulumi has no type for a list of numbers and strings, or for a boolean that may be `auto`.
+_UNTYPED = ("publicPorts", "accessLogs")
 
 
 def describe_groups():
@@ -57,7 +57,8 @@ def _describe_group(group, fields):
             text = text.replace(f"`{other}`", f"`{cluster_settings.make_key(other)}`")
         entry = {**schema._describe_type(_find_outer_type(hint)), "description": text}
         if field in defaults:
-            entry["default"] = defaults[field]
+            default = defaults[field]
+            entry["default"] = settings.AUTO if default is None else default
         described[cluster_settings.make_key(field)] = entry
     return described
 
@@ -75,9 +76,9 @@ def write_project(text):
     for group in describe_groups().values():
         for key, entry in group.items():
             lines.append(f"  {key}:")
-            if key != _UNTYPED:
+            if key not in _UNTYPED:
                 lines.append(f"    type: {entry['type']}")
-            if key != _UNTYPED and "items" in entry:
+            if key not in _UNTYPED and "items" in entry:
                 lines.append(f"    items: {{type: {entry['items']['type']}}}")
             lines.append("    description: >-")
             wrapped = textwrap.fill(entry["description"], 114, break_on_hyphens=False)

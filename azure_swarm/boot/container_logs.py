@@ -1,13 +1,19 @@
-"""The journal namespace in which a host keeps the logs of containers after their removal.
+"""The journal namespaces in which a host keeps the logs of containers after their removal.
 
-A namespace has its own size cap and rate limit, so containers cannot evict the login
-records from the system journal. It is not part of the user-data: `upkeep.py` installs it
-on new and running hosts alike. It stays idle until a service logs to it.
+A namespace has its own size cap and rate limit, so containers cannot evict the login records
+from the system journal, and requests cannot evict the applications' logs. The namespaces are not
+part of the user-data: `upkeep.py` installs them on new and running hosts alike. Each stays idle
+until a service logs to it.
 """
 
-NAMESPACE = "containers"
-SOCKET = f"/run/systemd/journal.{NAMESPACE}/dev-log"
-"""The namespace's syslog socket. Docker's journald driver cannot write to a namespace."""
+from collections.abc import Iterable
+
+from azure_swarm.engine_api import ApiObject, Service
+
+CONTAINERS = "containers"
+REQUESTS = "requests"
+"""The namespace of the built-in proxies, while they log each request."""
+NAMESPACES = (CONTAINERS, REQUESTS)
 
 # journald deletes whole files by the age of their first entry, so a week needs eight days.
 # A rate limit would apply to all containers together, because Docker sends their lines.
@@ -21,15 +27,58 @@ MaxRetentionSec=8day
 RateLimitIntervalSec=0
 """
 
-_UNIT = f"systemd-journald@{NAMESPACE}.socket"
-START = f"systemctl add-wants --quiet sockets.target {_UNIT}\nsystemctl start {_UNIT}"
-"""The commands that open the socket, now and at every boot.
+# journald expires entries only while it receives new lines, so a log that has ended would stay.
+# The first command starts the namespace's journald, which exits when it is idle.
+_EXPIRY = """\
+[Unit]
+Description=Deletes the old entries of the journal namespace %i
+ConditionPathExistsGlob=/var/log/journal/*.%i
+[Service]
+Type=oneshot
+ExecStart=systemctl start systemd-journald@%i.service
+ExecStart=journalctl --namespace %i --quiet --rotate --vacuum-time=8d
+"""
+_TIMER = """\
+[Unit]
+Description=Deletes the old entries of the journal namespace %i once a day
+[Timer]
+OnCalendar=daily
+Persistent=true
+"""
 
-systemd closes this socket unless another unit wants it. `systemctl enable` is not enough,
+_SOCKETS = " ".join(f"systemd-journald@{name}.socket" for name in NAMESPACES)
+_TIMERS = " ".join(f"swarm-expire-logs@{name}.timer" for name in NAMESPACES)
+START = f"""\
+systemctl add-wants --quiet sockets.target {_SOCKETS}
+systemctl add-wants --quiet timers.target {_TIMERS}
+systemctl start {_SOCKETS} {_TIMERS}"""
+"""The commands that open the sockets and start the timers, now and at every boot.
+
+systemd closes such a socket unless another unit wants it. `systemctl enable` is not enough,
 because the unit has no [Install] section in older systems such as Debian 12.
 """
 
 
 def list_files() -> dict[str, str]:
-    """Return the namespace's settings, by path."""
-    return {f"/etc/systemd/journald@{NAMESPACE}.conf": _SETTINGS}
+    """Return the settings of the namespaces, and the units that expire their entries, by path."""
+    return {
+        **{f"/etc/systemd/journald@{name}.conf": _SETTINGS for name in NAMESPACES},
+        "/etc/systemd/system/swarm-expire-logs@.service": _EXPIRY,
+        "/etc/systemd/system/swarm-expire-logs@.timer": _TIMER,
+    }
+
+
+def get_socket(namespace: str) -> str:
+    """Return a namespace's syslog socket. Docker's journald driver cannot write to a namespace."""
+    return f"/run/systemd/journal.{namespace}/dev-log"
+
+
+def make_driver_options(namespace: str) -> dict[str, str]:
+    """Return the options of Docker's syslog driver. `logs` finds a task's entries by the tag."""
+    return {"syslog-address": f"unixgram://{get_socket(namespace)}", "tag": "{{.Name}}"}
+
+
+def has_request_log(specs: Iterable[ApiObject]) -> bool:
+    """True if one of these ServiceSpecs logs to the namespace of requests."""
+    wanted = make_driver_options(REQUESTS).items()
+    return any(wanted <= Service(spec).log_options.items() for spec in specs)

@@ -59,6 +59,7 @@ class Service:
 
     template = _Part("TaskTemplate", {})
     networks = _List("TaskTemplate.Networks", [])
+    log_options = _Part("TaskTemplate.LogDriver.Options", {})
     restart_policy = _Part("TaskTemplate.RestartPolicy", {})
     restart_condition = _Field("TaskTemplate.RestartPolicy.Condition", "any")
     reservations = _Part("TaskTemplate.Resources.Reservations", {})

@@ -17,6 +17,7 @@ branches     turns finished routes into those of a branch, which run beside them
 `socket_proxies` recognizes the proxies of files that cannot work on several hosts.
 """
 
+from azure_swarm.sites.backends import METRICS_PORT
 from azure_swarm.sites.own_proxies import warn_of_missing_proxy
 from azure_swarm.sites.routes import (
     APPLICATION,
@@ -31,6 +32,7 @@ from azure_swarm.sites.routes import (
 
 __all__ = [
     "APPLICATION",
+    "METRICS_PORT",
     "NETWORK",
     "READY_PATH",
     "VERSION_HEADER",

@@ -24,6 +24,8 @@ _REQUIRED = {
     "redirectScheme": "scheme",
     "retry": "attempts",
 }
+METRICS_PORT = 61083
+"""The port at which each proxy serves its metrics on its own loopback address."""
 GUARD = re.compile(
     r"\w+auth|ip\w+list|ratelimit|inflightreq|encodedchar|plugin|buffering\.max"
     r"|headers\.allowedhosts",
@@ -206,6 +208,11 @@ class Backends:
         if not parts:
             raise label.refuse("must be a URL such as http://auth:4181/verify.")
         start, host, rest = parts.groups()
+        # Any host name could resolve to the proxy itself.
+        if re.search(rf":0*{METRICS_PORT}\b", re.split("[/?#]", rest)[0]):
+            raise label.refuse(
+                f"must not use port {METRICS_PORT}, at which the proxies serve their metrics."
+            )
 
         named = [each for each in self._running if host in _list_host_names(each)]
         near = [each for each in named if each.project is label.service.project]

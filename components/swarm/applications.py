@@ -121,6 +121,7 @@ def read(
     """Read each application's compose file and convert it to specs for the planned hosts."""
     rules = defaults.Defaults(defaults_version)
     is_alone = bool(update.request.application)
+    site_options = built_in.apply_defaults(site_options, rules)
     files = {
         name: application_files.ApplicationFiles(
             name,

@@ -9,6 +9,7 @@ from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_che
 import pulumi
 
 from azure_swarm import boot, compose, defaults, failures
+from azure_swarm.boot import container_logs
 from azure_swarm.components import inputs, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import plans
@@ -560,13 +561,17 @@ class SwarmCluster(pulumi.ComponentResource):
         prepared: dict[str, list[pulumi.Resource]] = {
             name: [ready[name]] for name in ready
         }
+        logs_requests = any(
+            container_logs.has_request_log(model.services.values())
+            for model in self._args.get("applications", ())
+        )
         for host in hosts:
             if isinstance(host, _MaintainedHost):
                 opts = self.make_options(self, [ready[host.host_name], *first])
                 software = host.maintain(opts)
                 self._maintained.append((host, software))
                 # A task cannot start before these files have opened its log socket.
-                if self.defaults.keeps_container_logs:
+                if self.defaults.keeps_container_logs or logs_requests:
                     prepared[host.host_name].append(software)
                 opts = self.make_options(self, [software])
                 host.admit_operators(host.host_name, opts)

@@ -1,5 +1,5 @@
-# Added to compose.yaml while a service has a schedule. ALERTS has the groups of alerts.yml and job-alerts.yml. They are
-# not in the image, since another image would restart Prometheus everywhere, and cost its data.
+# Added to compose.yaml while a stack needs job-alerts.yml or request-alerts.yml. ALERTS has their groups and those of
+# alerts.yml. They are not in the image, since another image would restart Prometheus everywhere, and cost its data.
 services:
   prometheus:
     configs:

@@ -1,5 +1,8 @@
 # Sets off each alert of stacks/monitoring. `promtool test rules` runs it.
-rule_files: [../../stacks/monitoring/alerts.yml, ../../stacks/monitoring/job-alerts.yml]
+rule_files:
+  - ../../stacks/monitoring/alerts.yml
+  - ../../stacks/monitoring/job-alerts.yml
+  - ../../stacks/monitoring/request-alerts.yml
 evaluation_interval: 1m
 
 tests:
@@ -201,3 +204,41 @@ tests:
               summary: The last run of shop_cleanup has failed.
               description: Run 'azure-swarm logs shop_cleanup' to find the cause.
       - {alertname: JobFailed, eval_time: 20m}
+
+  - name: a site fails on both ports of two proxies, one of which restarts
+    interval: 1m
+    input_series:
+      - {series: 'traefik_router_requests_total{router="shop@http",code="200",instance="a"}', values: 0+300x30}
+      - {series: 'traefik_router_requests_total{router="shop@http",code="502",instance="a"}', values: _x9 50+50x20}
+      - {series: 'traefik_router_requests_total{router="azure-swarm-plain-shop+-0123456789@http",code="500",instance="b"}', values: 0x8 50+50x4 50+50x15}
+    alert_rule_test:
+      - {alertname: RequestsFail, eval_time: 12m}
+      - alertname: RequestsFail
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, site: shop}
+            exp_annotations:
+              summary: 25% of the requests to the site shop fail with a 5xx status.
+              description: Run 'azure-swarm doctor', and 'azure-swarm logs sites_proxy --since 10m' to see the requests.
+
+  - name: one error on a quiet site, a minute of downtime, a low share, and a preview environment alert nobody
+    interval: 1m
+    input_series:
+      - {series: 'traefik_router_requests_total{router="quiet@http",code="200",instance="a"}', values: 3x30}
+      - {series: 'traefik_router_requests_total{router="quiet@http",code="500",instance="a"}', values: _x9 1x20}
+      - {series: 'traefik_router_requests_total{router="released@http",code="200",instance="a"}', values: 0+600x30}
+      - {series: 'traefik_router_requests_total{router="released@http",code="502",instance="a"}', values: _x9 600x20}
+      - {series: 'traefik_router_requests_total{router="busy@http",code="200",instance="a"}', values: 0+1000x30}
+      - {series: 'traefik_router_requests_total{router="busy@http",code="500",instance="a"}', values: 0+40x30}
+      - {series: 'traefik_router_requests_total{router="azure-swarm-branch-pr-1--shop@http",code="500",instance="a"}', values: 0+100x30}
+    alert_rule_test:
+      - {alertname: RequestsFail, eval_time: 11m}
+      - {alertname: RequestsFail, eval_time: 13m}
+      - {alertname: RequestsFail, eval_time: 14m}
+      - {alertname: RequestsFail, eval_time: 15m}
+      - {alertname: RequestsFail, eval_time: 25m}
+    promql_expr_test:
+      # The chart shows the burst, although its counter never changes after its first sample.
+      - expr: max_over_time(azure_swarm:site_errors:rate2m{site="released"}[20m]) > bool 0
+        eval_time: 20m
+        exp_samples: [{labels: '{site="released"}', value: 1}]

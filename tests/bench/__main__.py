@@ -15,7 +15,7 @@ import tempfile
 import traceback
 from collections.abc import Iterator, Sequence
 
-from tests.bench import changes, commands, everyday, large, ordinary, page
+from tests.bench import changes, commands, everyday, large, ordinary, page, requests
 from tests.bench.bench import Bench
 from tests.bench.figures import Result
 
@@ -29,6 +29,10 @@ SCENES = {
         "logs": everyday.measure_logs,
         "cp": everyday.measure_cp,
         "disk-move": everyday.measure_disk_move,
+    },
+    requests.open_scene: {
+        "request-log": requests.measure_throughput,
+        "request-log-disk": requests.measure_disk,
     },
     large.open_scene: {
         "one-line-large": large.measure_one_line,

@@ -10,8 +10,8 @@ import shlex
 import pytest
 
 from azure_swarm.sandbox import home
-from tests import manual
-from tests.e2e import environment, with_sites
+from tests import manual, waiting
+from tests.e2e import environment, with_requests, with_sites
 from tests.installed import guide, team
 
 _FILES = "docs/tutorial.md#1-write-an-application"
@@ -84,6 +84,21 @@ def test_a_command_that_needs_no_host_works(user, command, expected):
 
 def test_it_answers_over_https(user, curl):
     assert user.run("bash", "-c", curl) == "Hello\n"
+
+
+def test_the_request_is_in_the_log_without_its_query(user, curl):
+    user.run("bash", "-c", f"{curl}/missing?token=hush")
+
+    def find():
+        log = user.run("azure-swarm", "logs", "--since", "1d")
+        statuses = [one["DownstreamStatus"] for one in with_requests.list_requests(log)]
+        return log if 404 in statuses else None
+
+    assert "hush" not in "".join(
+        line
+        for line in waiting.wait_for(find, 30, "the request is logged").splitlines()
+        if " sites_proxy." in line
+    )
 
 
 @pytest.mark.usefixtures("curl")

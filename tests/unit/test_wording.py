@@ -34,6 +34,7 @@ _EXEMPT = (
     # These describe the emulator, the built-in proxy, or the end of Azure's support.
     "azure_swarm/arm/retirements.py",
     "azure_swarm/sandbox/",
+    "azure_swarm/sites/options.py",
     "azure_swarm/sites/own_proxies.py",
     # Help, schemas and the files of hosts are the same for every program.
     "azure_swarm/boot/",

@@ -54,6 +54,33 @@ list_data_disk() {
         printf "azure_swarm_data_disk_used_ratio{resource=\"inodes\"} %.4f\n", $3 / ($3 + $4) }'
 }
 
+# The proxy serves these only on its own loopback address, where no application can read them (METRICS_PORT in
+# azure_swarm/sites/backends.py).
+list_requests() {
+    proxy=$(timeout 10 docker ps --quiet --filter label=com.docker.swarm.service.name=sites_proxy | head -n 1)
+    [ -z "$proxy" ] || timeout 10 docker exec "$proxy" wget -q -Y off -O - http://127.0.0.1:61083/metrics |
+        grep '^traefik_router_request\(s_total\|_duration_seconds_bucket\){'
+}
+
+# A one-off job without a job mode stays at 0/1 when it has finished. It has no port, and either never restarts, or has the
+# name of a job. A worker that has exited with 0 is missing.
+list_missing_tasks() {
+    # shellcheck disable=SC2086  # a list
+    {
+        timeout 10 docker service inspect $1 \
+            --format 'spec {{.Spec.Name}} {{len .Endpoint.Ports}} {{with .Spec.TaskTemplate.RestartPolicy}}{{.Condition}}{{end}}'
+        # Such as `task shop_web.1 Running 2 hours ago`, with the newest task of each slot first.
+        timeout 10 docker service ps --format 'task {{.Name}} {{.CurrentState}}' $1
+        # Such as `count shop_web 1/2`, or `count shop_web 1/2 (max 1 per node)`. Job modes have other words behind it.
+        timeout 10 docker service ls --format 'count {{.Name}} {{.Replicas}}'
+    } | awk '
+        $1 == "spec" && !$3 {
+            is_done[$2] = $4 == "none" || ($4 == "on-failure" && $2 ~ /[_-](migrat|init|setup|create|bootstrap|seed)/) }
+        $1 == "task" && !seen[$2]++ && $3 != "Complete" { sub(/\.[^.]*$/, "", $2); is_done[$2] = 0 }
+        $1 == "count" && (NF == 3 || $4 == "(max") && !is_done[$2] {
+            split($3, tasks, "/"); print "azure_swarm_missing_tasks{service=\"" $2 "\"}", tasks[2] - tasks[1] }'
+}
+
 list_metrics() {
     curl -fsS --max-time 5 http://127.0.0.1:9323/metrics | grep -E '^(# (HELP|TYPE) )?(engine|swarm)_'
     for name in swarm-node swarm-root-ca; do
@@ -65,13 +92,12 @@ list_metrics() {
     [ ! -e "$REBOOT_REQUIRED" ] || echo 'azure_swarm_reboot_required 1'
     labels='host="{{.Hostname}}",status="{{.Status}}",availability="{{.Availability}}",manager="{{.ManagerStatus}}"'
     timeout 10 docker node ls --format "azure_swarm_node{$labels} 1" || return 0
-    # Such as `shop_web 1/2`, or `shop_web 1/2 (max 1 per node)`. Jobs have other words behind it.
-    timeout 10 docker service ls --format '{{.Name}} {{.Replicas}}' | awk 'NF == 2 || $3 == "(max" {
-        split($2, tasks, "/"); print "azure_swarm_missing_tasks{service=\"" $1 "\"}", tasks[2] - tasks[1] }'
+    services=$(timeout 10 docker service ls --quiet)
+    list_missing_tasks "$services"
     # Such as `shop_web.1 Failed 12 seconds ago`. Swarm remembers five tasks for each that runs.
-    # shellcheck disable=SC2046  # a list
+    # shellcheck disable=SC2086  # a list
     timeout 10 docker service ps --filter desired-state=shutdown --format '{{.Name}} {{.CurrentState}}' \
-        $(docker service ls --quiet) | awk '/ (Failed|Rejected) .*(second|minute)s? ago/ && !/ [1-9][0-9] minutes/ {
+        $services | awk '/ (Failed|Rejected) .*(second|minute)s? ago/ && !/ [1-9][0-9] minutes/ {
         sub(/\.[^.]*$/, "", $1); count[$1]++ }
         END { for (service in count) print "azure_swarm_failed_tasks{service=\"" service "\"}", count[service] }'
 }
@@ -83,6 +109,8 @@ fi
 
 while :; do
     # In one step, since the exporter may be reading the file.
+    list_requests 2>/dev/null >new
+    mv new requests.prom
     list_metrics 2>/dev/null >new && mv new azure-swarm.prom
     sleep 20
 done

@@ -38,6 +38,7 @@ _HOST_SETTINGS = {
 }
 # The options that 0.4.0 does not have. They are hashed only if set, so that its hashes stay valid.
 _NEWER_OPTIONS = {
+    "access_logs",
     "client_networks",
     "existing_resource_group",
     "host_identity",
@@ -209,9 +210,17 @@ def _make_plain(value: Any) -> Any:
         }
         # This is a request for one update, which the user removes afterwards.
         fields.pop("replace_hosts", None)
+        unset = [one.name for one in dataclasses.fields(value) if _is_unset(value, one)]
         return [
             [name, item] if name in _NEWER_OPTIONS else item
             for name, item in fields.items()
-            if item or name not in _NEWER_OPTIONS
+            if name not in unset
         ]
     return dict(value) if isinstance(value, Mapping) else None
+
+
+def _is_unset(options: Any, field: dataclasses.Field[Any]) -> bool:
+    """True for a newer option without a value. False is a value if the default is None."""
+    value = getattr(options, field.name)
+    is_empty = value is None if field.default is None else not value
+    return field.name in _NEWER_OPTIONS and is_empty

@@ -12,8 +12,7 @@ from azure_swarm.boot import container_logs, host_config
 from azure_swarm.components import last_update
 from azure_swarm.engine_api import ApiObject
 
-OPTIONS = {"syslog-address": f"unixgram://{container_logs.SOCKET}", "tag": "{{.Name}}"}
-"""The options of Docker's syslog driver. `logs` finds a task's entries by this tag."""
+OPTIONS = container_logs.make_driver_options(container_logs.CONTAINERS)
 
 
 def keep_logs(

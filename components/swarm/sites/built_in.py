@@ -15,10 +15,11 @@ from typing import Annotated, Any
 import pulumi
 import yaml
 
-from azure_swarm import compose, sites
-from azure_swarm.components import inputs, last_update, validators
+from azure_swarm import compose, defaults, sites
+from azure_swarm.components import inputs, last_update, notes, validators
 from azure_swarm.components.azure import dns
 from azure_swarm.components.swarm import compose_stack
+from azure_swarm.components.swarm.sites import request_log
 from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import scalars
 from azure_swarm.sites import rules
@@ -97,6 +98,12 @@ class SiteOptions(inputs.Options):
     """
     traefik_version: Annotated[str, _VERSION] = "3.7.20"
     """The version of Traefik's official image: 3.7.0 or a later 3.x version."""
+    access_logs: bool | None = None
+    """Whether the proxies log each request, and count the requests for `monitoring`.
+
+    By default, they do from `defaults_version` 3 on. The log contains the clients' IP
+    addresses (docs/logs.md). A change restarts the proxies.
+    """
 
     def list_unused(self) -> list[str]:
         """List the fields that are set although `sites` is off."""
@@ -115,6 +122,17 @@ class SiteOptions(inputs.Options):
         if self.sites and sites.APPLICATION in applications:
             return f"without the name {sites.APPLICATION}, which a built-in application uses"
         return None
+
+
+def apply_defaults(options: SiteOptions, rules: defaults.Defaults) -> SiteOptions:
+    """Fill in the options whose default `defaultsVersion` selects.
+
+    This compares with the previous state, to warn if the running proxies restart.
+    """
+    if not options.sites or options.access_logs is not None or not rules.logs_requests:
+        return options
+    request_log.warn_of_new_default()
+    return dataclasses.replace(options, access_logs=True)
 
 
 def make_routes(projects: list[compose.Project], options: SiteOptions) -> sites.Routes:
@@ -202,6 +220,8 @@ def read(routes: sites.Routes, options: SiteOptions) -> compose_stack.ComposeFil
     # name.
     for network in files.model.services["proxy"]["TaskTemplate"]["Networks"]:
         network.pop("Aliases")
+    if options.access_logs:
+        request_log.prepare_service(files.model.services["proxy"])
     return files
 
 
@@ -241,6 +261,15 @@ def _make_traefik_file(options: SiteOptions) -> str:
         entry_point["transport"]["respondingTimeouts"] = timeouts
         if trusted:
             entry_point["forwardedHeaders"] = {"trustedIPs": trusted}
+
+    if options.access_logs:
+        version = options.traefik_version
+        if _SANDBOX_DIRECTORY in os.environ:
+            version = request_log.read_local_version(version)
+        request_log.configure(traefik, version)
+        if not request_log.can_log_paths(version):
+            note = request_log.explain_missing_paths(version, options.traefik_version)
+            notes.report_once(note)
     return yaml.safe_dump(traefik)
 
 

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 import yaml
 
-from azure_swarm import boot
+from azure_swarm import boot, sites
 from tests import waiting
 
 SCRIPT = pathlib.Path(boot.__file__).parent / "files/metrics.sh"
@@ -15,11 +15,11 @@ PROGRAMS = {
     "curl": "echo go_threads 9; echo swarm_manager_leader 1",
     "openssl": "echo notAfter=Mar 23 12:00:00 2027 GMT",
     "docker": """
-        case "$1 $2" in
-            "node ls") echo 'azure_swarm_node{host="manager-0"} 1' ;;
-            "service ls") printf '%s\n' 'shop_web 1/2' \\
+        case "$*" in
+            "node ls"*) echo 'azure_swarm_node{host="manager-0"} 1' ;;
+            "service ls --format"*) printf 'count %s\n' 'shop_web 1/2' \\
                 'shop_edge 3/3 (max 1 per node)' 'job 0/1 (1/1 completed)' ;;
-            "service ps") cat "$(dirname "$0")/tasks" ;;
+            "service ps --filter"*) cat "$(dirname "$0")/tasks" ;;
         esac""",
 }
 TASKS = """\
@@ -74,6 +74,47 @@ def test_a_manager_reports_nodes_missing_tasks_and_those_that_failed_in_ten_minu
 
     assert lines[: -len(SWARM)] == ENGINE + CERTIFICATES
     assert sorted(lines[-len(SWARM) :]) == SWARM
+
+
+@pytest.mark.parametrize(
+    ("name", "ports", "condition", "states", "is_missing"),
+    [
+        ("buckets", 0, "none", ["Complete"], False),
+        ("buckets", 0, "none", [], False),
+        ("db-migrations", 0, "on-failure", ["Complete", "Failed"], False),
+        ("buckets", 0, "none", ["Failed", "Complete"], True),
+        ("buckets", 0, "none", ["Pending"], True),
+        ("web", 1, "none", ["Complete"], True),
+        ("worker", 0, "on-failure", ["Complete"], True),
+        ("setup", 0, "any", ["Complete"], True),
+    ],
+)
+def test_only_a_finished_job_is_no_missing_task(
+    tmp_path, name, ports, condition, states, is_missing
+):
+    tasks = "".join(f"task shop_{name}.1 {state} 2 hours ago\n" for state in states)
+    docker = f"""case "$*" in
+        "service inspect"*) echo "spec shop_{name} {ports} {condition}" ;;
+        "service ps --format"*) printf '{tasks}' ;;
+        "service ls --format"*) echo "count shop_{name} 0/1" ;;
+    esac"""
+
+    lines = write_metrics(tmp_path, {**PROGRAMS, "docker": docker})
+
+    metric = f'azure_swarm_missing_tasks{{service="shop_{name}"}} 1'
+    assert (metric in lines) == is_missing
+
+
+def test_a_host_passes_on_only_the_request_counters_of_its_proxy(tmp_path):
+    counter = 'traefik_router_requests_total{code="502"} 3'
+    docker = f"""case "$*" in
+        "ps --quiet"*) echo c1 ;;
+        "exec c1 "*":{sites.METRICS_PORT}/metrics") printf '%s\\n' '{counter}' 'go_threads 9' ;;
+    esac"""
+
+    write_metrics(tmp_path, {**PROGRAMS, "docker": docker})
+
+    assert (tmp_path / "requests.prom").read_text() == f"{counter}\n"
 
 
 def test_a_worker_reports_its_engine_and_its_certificates(tmp_path):

@@ -19,6 +19,7 @@ KNOW_THE_TEMPLATE = {
     "components/swarm/services/log_retention.py": "builds specs",
     "azure_swarm/operate/deployment/drift.py": "names a path in Pulumi's diff",
     "components/swarm/sites/built_in.py": "builds specs",
+    "components/swarm/sites/request_log.py": "builds specs",
     "azure_swarm/operate/hosts/one_off.py": "builds specs",
     "azure_swarm/scaffold/shapes.py": "builds specs with larger reservations",
     "azure_swarm/engine_api/comparison.py": "compares specs key by key",

@@ -1,5 +1,5 @@
 # A proxy knows only where to ask. Routes and certificates change without a restart.
-# ../built_in.py adds the time for a request, and the trusted proxies.
+# ../built_in.py adds the time for a request, the trusted proxies, and the request log.
 providers:
   http:
     endpoint: https://certificates:8443/
