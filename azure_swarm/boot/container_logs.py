@@ -13,14 +13,16 @@ from azure_swarm.engine_api import ApiObject, Service
 CONTAINERS = "containers"
 REQUESTS = "requests"
 """The namespace of the built-in proxies, while they log each request."""
-NAMESPACES = (CONTAINERS, REQUESTS)
+# journald may exceed its cap by a few MB, and a flood of requests must stay below 1 GB.
+_CAPS = {CONTAINERS: "1G", REQUESTS: "900M"}
+NAMESPACES = tuple(_CAPS)
 
 # journald deletes whole files by the age of their first entry, so a week needs eight days.
 # A rate limit would apply to all containers together, because Docker sends their lines.
 _SETTINGS = """\
 [Journal]
 Storage=persistent
-SystemMaxUse=1G
+SystemMaxUse={}
 SystemKeepFree=2G
 MaxFileSec=1day
 MaxRetentionSec=8day
@@ -61,8 +63,12 @@ because the unit has no [Install] section in older systems such as Debian 12.
 
 def list_files() -> dict[str, str]:
     """Return the settings of the namespaces, and the units that expire their entries, by path."""
+    settings = {
+        f"/etc/systemd/journald@{name}.conf": _SETTINGS.format(cap)
+        for name, cap in _CAPS.items()
+    }
     return {
-        **{f"/etc/systemd/journald@{name}.conf": _SETTINGS for name in NAMESPACES},
+        **settings,
         "/etc/systemd/system/swarm-expire-logs@.service": _EXPIRY,
         "/etc/systemd/system/swarm-expire-logs@.timer": _TIMER,
     }

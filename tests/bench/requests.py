@@ -7,6 +7,7 @@ import shlex
 from collections.abc import Iterator
 
 from azure_swarm import sites
+from azure_swarm.boot import container_logs
 from azure_swarm.components.swarm.sites import built_in
 from tests import waiting
 from tests.bench import commands
@@ -15,9 +16,9 @@ from tests.bench.figures import Figure, Result
 from tests.e2e import environment, with_requests
 
 _RUN_SECONDS = 5
-_LIMIT_BYTES = 2**30
+_LIMIT_BYTES = 10**9
 # Each request takes more than a kilobyte, so these would exceed the limit.
-_FLOOD_REQUESTS = 1_200_000
+_FLOOD_REQUESTS = 1_000_000
 _PLAIN_PORT = 81
 _TUNED_PORT = 82
 
@@ -78,9 +79,10 @@ def measure_disk(scene: Scene) -> list[Result]:
         sizes.append(with_requests.measure_journal(scene.env))
     assert sizes != sorted(sizes), "The journal has deleted nothing."
 
-    used = Figure(
-        f"the largest size during {sent:,} requests", [max(sizes) / 1e6], "MB"
-    )
+    count = f"journalctl --namespace {container_logs.REQUESTS} --output cat | wc -l"
+    kept = int(with_requests.run_on_host(scene.env, count))
+    what = f"the request log's largest size during {sent:,} requests, of which it kept {kept:,}"
+    used = Figure(what, [max(sizes) / 1e6], "MB")
     limit = Figure("the documented limit", [_LIMIT_BYTES / 1e6], "MB")
     return [Result("request-log-disk", used, limit, 1)]
 

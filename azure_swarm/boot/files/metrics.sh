@@ -75,7 +75,7 @@ list_missing_tasks() {
         timeout 10 docker service ls --format 'count {{.Name}} {{.Replicas}}'
     } | awk '
         $1 == "spec" && !$3 {
-            is_done[$2] = $4 == "none" || ($4 == "on-failure" && $2 ~ /[_-](migrat|init|setup|create|bootstrap|seed)/) }
+            is_done[$2] = $4 == "none" || ($4 == "on-failure" && $2 ~ /_(.*[_-])?(migrat|init|setup|create|bootstrap|seed)/) }
         $1 == "task" && !seen[$2]++ && $3 != "Complete" { sub(/\.[^.]*$/, "", $2); is_done[$2] = 0 }
         $1 == "count" && (NF == 3 || $4 == "(max") && !is_done[$2] {
             split($3, tasks, "/"); print "azure_swarm_missing_tasks{service=\"" $2 "\"}", tasks[2] - tasks[1] }'
