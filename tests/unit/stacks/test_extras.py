@@ -135,7 +135,7 @@ def test_an_upgrade_says_once_why_the_monitoring_restarts(
     monkeypatch, labels, warnings
 ):
     deployed = {"monitoring_prometheus": [{"Labels": labels}]}
-    previous = mock.Mock(list_specs=deployed.get)
+    previous = mock.Mock(list_specs=deployed.get, find=lambda *_: {})
     monkeypatch.setattr(monitoring_stack, "last_update", previous)
 
     with mock.patch("pulumi.warn") as warn:
