@@ -5,10 +5,8 @@ Teams: https://learn.microsoft.com/connectors/teams/#request-body-schema
 Discord: https://discord.com/developers/docs/resources/webhook#execute-webhook
 """
 
-import contextlib
 import http.server
 import json
-import threading
 
 from azure_swarm.sandbox import home
 from tests import waiting, webhook
@@ -88,12 +86,6 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
-@contextlib.contextmanager
 def listen(address=home.CLIENT_ADDRESS):
-    """Yield a running server."""
-    with Server(address) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        try:
-            yield server
-        finally:
-            server.shutdown()
+    """Return the context of a running server."""
+    return webhook.serve(Server(address))

@@ -98,10 +98,15 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
-@contextlib.contextmanager
 def listen(address=home.CLIENT_ADDRESS):
-    """Yield a running receiver. Its `url` is a value for the setting `notify`."""
-    with Receiver(address) as receiver:
+    """Return the context of a running receiver. Its `url` is a value for the setting `notify`."""
+    return serve(Receiver(address))
+
+
+@contextlib.contextmanager
+def serve(receiver):
+    """Yield a receiver while it serves requests, and close it at the end."""
+    with receiver:
         threading.Thread(target=receiver.serve_forever, daemon=True).start()
         try:
             yield receiver

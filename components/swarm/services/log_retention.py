@@ -10,7 +10,7 @@ import pulumi
 from azure_swarm import compose, defaults, wording
 from azure_swarm.boot import container_logs, host_config
 from azure_swarm.components import last_update
-from azure_swarm.engine_api import ApiObject
+from azure_swarm.engine_api import ApiObject, Service
 
 OPTIONS = container_logs.make_driver_options(container_logs.CONTAINERS)
 
@@ -55,7 +55,7 @@ def set_driver(models: Mapping[str, compose.StackSpec]) -> list[str]:
 
 def is_in_use(specs: Iterable[ApiObject]) -> bool:
     """True if a deployed service logs to the journal, which shows that its hosts are prepared."""
-    return any(_get_driver(spec).get("Options") == OPTIONS for spec in specs)
+    return any(Service(spec).log_options == OPTIONS for spec in specs)
 
 
 def _list_without_driver(models: Mapping[str, compose.StackSpec]) -> list[ApiObject]:
@@ -71,9 +71,5 @@ def _list_without_driver(models: Mapping[str, compose.StackSpec]) -> list[ApiObj
 
 
 def _runs_without_driver(name: str) -> bool:
-    return any(not _get_driver(spec) for spec in last_update.list_specs(name))
-
-
-def _get_driver(spec: ApiObject) -> ApiObject:
-    driver: ApiObject = spec["TaskTemplate"].get("LogDriver") or {}
-    return driver
+    specs = last_update.list_specs(name)
+    return any(not spec["TaskTemplate"].get("LogDriver") for spec in specs)
