@@ -37,6 +37,16 @@ _POOL_FIELDS = {
 
 
 @dataclasses.dataclass(frozen=True)
+class BuildSecret:
+    """A build secret that is not a file."""
+
+    variable: str
+    """The environment variable that may have its value on the machine that builds."""
+    value: str = dataclasses.field(repr=False)
+    """Its value in the stack or in `.env`, or a placeholder; empty if neither has it."""
+
+
+@dataclasses.dataclass(frozen=True)
 class Build:
     """How the image of a service is built."""
 
@@ -55,6 +65,8 @@ class Build:
         default_factory=file_trees.Tree, compare=False, repr=False
     )
     """The files that have the Dockerfile."""
+    secrets: dict[str, BuildSecret] = dataclasses.field(default_factory=dict)
+    """By id, the secrets that are not files. Those in files are among the `options`."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -72,6 +84,8 @@ class ImageVolumes:
     """The timings of the `HEALTHCHECK` of each such image, in nanoseconds by Docker's field."""
     named: list[tuple[str, str]] = dataclasses.field(default_factory=list)
     """The service and path of each anonymous volume that azure-swarm has named."""
+    has_triggers: dict[str, bool] = dataclasses.field(default_factory=dict)
+    """Whether each image that has been read has `ONBUILD` instructions."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -261,18 +275,7 @@ def _make_build(project: model.Project, name: str) -> Build:
     if build.get("dockerfile") and build.get("dockerfile_inline"):
         raise project.refuse((*path, "dockerfile_inline"), "conflicts with dockerfile.")
 
-    secrets = []
-    for index, secret in enumerate(build.get("secrets", [])):
-        source = secret.get("source", "")
-        project.require_declared((*path, "secrets", index), "secrets", source)
-        declaration = project.secrets[source]
-        if file := declaration.get("file") or declaration.get("build_file"):
-            target = secret.get("target") or source
-            secrets.append({"id": target, "src": file})
-        else:
-            reason = "the builder reads secrets only from files"
-            project.ignore((*path, "secrets", index), reason)
-
+    files, values = _list_build_secrets(project, name)
     args = {}
     for key, value in build.get("args", {}).items():
         if value is not None:
@@ -283,7 +286,6 @@ def _make_build(project: model.Project, name: str) -> Build:
             text = secret_texts.describe_misplaced(variable)
             raise project.refuse((*path, "args"), text)
 
-    ulimits = sorted(build.get("ulimits", {}).items())
     options = {
         "additional_contexts": build.get("additional_contexts"),
         "cache_froms": build.get("cache_from"),
@@ -296,9 +298,8 @@ def _make_build(project: model.Project, name: str) -> Build:
         "provenance": build.get("provenance"),
         "pull_parent": build.get("pull"),
         "sbom": build.get("sbom"),
-        "secrets": secrets,
+        "secrets": files,
         "shm_size": build.get("shm_size"),
-        "ulimits": [{"name": key, **limits} for key, limits in ulimits],
     }
     return Build(
         context=pathlib.Path(build["context"]),
@@ -308,6 +309,47 @@ def _make_build(project: model.Project, name: str) -> Build:
         dockerfile_inline=build.get("dockerfile_inline", ""),
         options=filled(options),
         tree=project.tree,
+        secrets=values,
+    )
+
+
+def _list_build_secrets(
+    project: model.Project, name: str
+) -> tuple[list[dict[str, str]], dict[str, BuildSecret]]:
+    """Return the secret files of a service's build, and its other secrets by id."""
+    files = []
+    values = {}
+    for index, secret in enumerate(project.services[name]["build"].get("secrets", [])):
+        path = ("services", name, "build", "secrets", index)
+        source = secret.get("source", "")
+        project.require_declared(path, "secrets", source)
+        declaration = project.secrets[source]
+        target = secret.get("target") or source
+        variable = declaration.get("environment") or declaration.get("build_variable")
+        if file := declaration.get("file") or declaration.get("build_file"):
+            files.append({"id": target, "src": file})
+        elif "content" in declaration:
+            values[target] = BuildSecret(variable or "", declaration["content"])
+        elif variable:
+            value = project.options.environment.get(variable, "")
+            values[target] = BuildSecret(variable, value)
+        else:
+            project.ignore(path, "a build cannot read a secret of the swarm")
+    return files, values
+
+
+def _is_only_for_builds(project: model.Project, key: str) -> bool:
+    """True if a secret comes from a variable, and builds use it but no service does."""
+
+    def has_secret(keys: dict[str, Any]) -> bool:
+        return any(secret.get("source") == key for secret in keys.get("secrets", []))
+
+    declaration = project.secrets[key]
+    services = project.services.values()
+    return (
+        bool(declaration.get("environment") or declaration.get("build_variable"))
+        and any(has_secret(service.get("build", {})) for service in services)
+        and not any(map(has_secret, services))
     )
 
 
@@ -380,10 +422,11 @@ def _make_volumes(project: model.Project) -> model.Section:
 
 
 def _make_files(project: model.Project, section: str) -> model.Section:
-    """Return a spec with data for each config or secret, used or not, unless external."""
+    """Return a spec with data for each config or secret that the swarm stores, used or not."""
     files: model.Section = {}
     for key, declaration in sorted(getattr(project, section).items()):
-        if declaration.get("external"):
+        is_for_builds = section == "secrets" and _is_only_for_builds(project, key)
+        if declaration.get("external") or is_for_builds:
             continue
 
         driver = {}

@@ -34,9 +34,9 @@ def give_secrets(project: model.Project) -> None:
         # No variable has a dot in its name.
         output = f"secrets.{names[0]}"
         project.outputs[output] = given[names[0]]
-        # The builder reads secrets from files alone.
+        # A build prefers these sources, which are on the machine that builds.
         declaration["build_file"] = declaration.pop("file", None)
-        declaration.pop("environment", None)
+        declaration["build_variable"] = declaration.pop("environment", None)
         declaration["content"] = secret_texts.make_placeholder(output)
 
 

@@ -105,9 +105,10 @@ _BUILD = Table(
         **_keys(boolean, "no_cache pull"),
         **_keys(readers.scalar, "provenance sbom"),
         **_keys(Listed(_BUILD_SECRET), "secrets"),
-        **_keys(_ULIMITS, "ulimits"),
         **_harmless("azure-swarm names the images itself", "tags"),
-        **_ignored(_NO_OPTION, "entitlements isolation no_cache_filter privileged ssh"),
+        **_ignored(
+            _NO_OPTION, "entitlements isolation no_cache_filter privileged ssh ulimits"
+        ),
     },
     short=lambda value: {"context": text(value)},
     form="a path",

@@ -48,7 +48,6 @@ def test_the_builder_gets_every_option_that_it_has(tmp_path):
         "additional_contexts": {"lib": "lib", "web": "https://example.com/x.git"},
         "secrets": [{"source": "s", "target": "t"}],
         "no_cache": True,
-        "ulimits": {"nofile": 5},
     }
 
     spec = compose.convert(
@@ -79,8 +78,38 @@ def test_the_builder_gets_every_option_that_it_has(tmp_path):
         },
         "secrets": [{"id": "t", "src": str(tmp_path / "token")}],
         "no_cache": True,
-        "ulimits": [{"name": "nofile", "soft": 5, "hard": 5}],
     }
+
+
+def test_the_ulimits_of_a_build_are_ignored_since_they_crash_the_builder(tmp_path):
+    text = "services: {a: {build: {context: ., ulimits: {nofile: 5}}}}\n"
+
+    spec = compose.convert(_load(tmp_path, text))
+
+    assert spec.builds["a"].options == {}
+    assert [notice.key for notice in spec.warnings] == ["build.ulimits"]
+
+
+_TOKEN = "secrets: {s: {environment: TOKEN}}\nservices:\n  a: {build: {secrets: [s]}}\n"
+
+
+def test_a_variable_that_only_a_build_uses_is_optional_and_stays_off_the_swarm(
+    tmp_path,
+):
+    spec = compose.convert(_load(tmp_path, _TOKEN))
+
+    assert spec.builds["a"].secrets == {"s": conversion.BuildSecret("TOKEN", "")}
+    assert (spec.secrets, spec.warnings) == ({}, [])
+
+
+def test_a_build_and_a_service_can_share_a_secret(tmp_path):
+    (tmp_path / ".env").write_text("TOKEN=hunter2\n")
+
+    spec = compose.convert(_load(tmp_path, _TOKEN + "  b: {image: b, secrets: [s]}\n"))
+
+    assert spec.builds["a"].secrets["s"].value == "hunter2"
+    assert list(spec.secrets) == ["s"]
+    assert "hunter2" not in repr(spec)
 
 
 def test_a_dockerfile_may_be_in_the_compose_file(tmp_path):
