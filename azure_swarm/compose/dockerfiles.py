@@ -169,7 +169,7 @@ def is_copied(project: model.Project, context: pathlib.Path, path: str) -> bool:
 def list_sources(build: conversion.Build) -> Iterator[str]:
     """List the paths and patterns in the build context that any stage copies."""
     with contextlib.suppress(ValueError, IndexError):
-        for keyword, arguments in _list_instructions(read_text(build)):
+        for keyword, arguments in list_instructions(read_text(build)):
             if keyword in ("COPY", "ADD") and not re.search(
                 "--from=|<<|://", arguments
             ):
@@ -197,12 +197,12 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
     contexts = build.options.get("additional_contexts", ())
     stages = dict.fromkeys(contexts, Stage(is_complete=False)) | {"scratch": Stage()}
     numbers = map(str, itertools.count())
-    for keyword, arguments in _list_instructions(text):
+    for keyword, arguments in list_instructions(text):
         if keyword == "FROM":
             words = [
                 word for word in shlex.split(arguments) if not word.startswith("--")
             ]
-            base = _expand(words[0], preamble.variables)
+            base = expand(words[0], preamble.variables)
             image = Stage(is_complete=False) if "$" in base else Stage(base)
             parent = stages.get(base.lower(), image)
             stage = dataclasses.replace(parent, variables=dict(parent.variables))
@@ -210,7 +210,7 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
         elif keyword == "ARG":
             for word in shlex.split(arguments):
                 name, _, default = word.partition("=")
-                value = _expand(default, stage.variables) or preamble.variables.get(
+                value = expand(default, stage.variables) or preamble.variables.get(
                     name, ""
                 )
                 stage.variables[name] = build.args.get(name, value)
@@ -226,12 +226,12 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
         elif keyword in ("ENTRYPOINT", "CMD"):
             stage.launchers = {**stage.launchers, keyword: arguments}
         elif keyword == "RUN":
-            script = _expand(_FLAGS.sub("", arguments), stage.variables)
+            script = expand(_FLAGS.sub("", arguments), stage.variables)
             stage.commands += tuple(re.split("[;&|]+", script))
         elif keyword == "USER":
-            stage.user = _expand(arguments, stage.variables)
+            stage.user = expand(arguments, stage.variables)
         elif keyword == "WORKDIR":
-            folder = _expand(arguments.strip("\"'"), stage.variables)
+            folder = expand(arguments.strip("\"'"), stage.variables)
             stage.workdir = posixpath.join(stage.workdir, folder)
         elif keyword in ("COPY", "ADD"):
             # The builder accepts quotes that a shell does not.
@@ -243,7 +243,7 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
 def _split_paths(arguments: str, stage: Stage) -> list[str]:
     """Return the paths of an instruction, which may be written as a JSON list."""
     words = json.loads(arguments) if arguments[:1] == "[" else shlex.split(arguments)
-    return [_expand(str(word), stage.variables) for word in words]
+    return [expand(str(word), stage.variables) for word in words]
 
 
 def _add_copy(
@@ -311,10 +311,10 @@ def _read_environment(arguments: str, variables: Mapping[str, str]) -> dict[str,
     if "=" not in words[0]:
         words = [f"{words[0]}={' '.join(words[1:])}"]
     pairs = [word.partition("=") for word in words]
-    return {name: _expand(value, variables) for name, _, value in pairs}
+    return {name: expand(value, variables) for name, _, value in pairs}
 
 
-def _expand(text: str, variables: Mapping[str, str]) -> str:
+def expand(text: str, variables: Mapping[str, str]) -> str:
     """Replace variables. An undeclared variable stays, because the base image may set it."""
 
     def find_value(match: re.Match[str]) -> str:
@@ -324,7 +324,7 @@ def _expand(text: str, variables: Mapping[str, str]) -> str:
     return _VARIABLE.sub(find_value, text)
 
 
-def _list_instructions(text: str) -> Iterator[tuple[str, str]]:
+def list_instructions(text: str) -> Iterator[tuple[str, str]]:
     """List each instruction's keyword and arguments, without comments and here-documents."""
     escape = "`" if re.search(r"(?im)^#\s*escape\s*=\s*`", text) else "\\"
     lines = [line.rstrip() for line in text.split("\n")]
