@@ -120,6 +120,11 @@ class Defaults:
         return self.version >= 3
 
     @property
+    def hashes_only_read_files(self) -> bool:
+        """True if only the files that a Dockerfile can read decide whether it is built again."""
+        return self.version >= 3
+
+    @property
     def logs_requests(self) -> bool:
         """True if the built-in proxies log and count requests, unless a setting turns that off."""
         return self.version >= 3

@@ -50,7 +50,8 @@ def has_succeeded(stored: record.Record, name: str, hold: record.Hold) -> bool:
     history = [stored.unreleased, *(release.services for release in stored.releases)]
     rejected = hold.rejected[0]
     return any(
-        version.code == rejected.code and not version.list_restorable(rejected)
+        versions.is_same_hash(version.code, rejected.code)
+        and not version.list_restorable(rejected)
         for services in history
         if (version := services.get(name))
     )
@@ -79,7 +80,8 @@ def _decide_group(
     for member in group:
         hold = stored.holds.get(member.name)
         if hold and (update.keeps_images or _is_rejected(update, hold, member)):
-            held[member.name] = hold
+            rejected = [one.add_aliases(member.version) for one in hold.rejected]
+            held[member.name] = dataclasses.replace(hold, rejected=rejected)
         elif hold and hold.applies_to_source(member.version.source):
             # The code is still the rejected one, but a restored value was edited. That counts as
             # a fix for all services with this source.
@@ -256,6 +258,8 @@ def _is_rebuild(hold: record.Hold) -> bool:
     """True if a hold rejects only other builds of the restored code, as after a compose edit."""
     target = hold.target
     return not hold.restores_values and all(
-        target.code and one.code == target.code and not one.has_content(target.source)
+        target.code
+        and versions.is_same_hash(one.code, target.code)
+        and not one.has_content(target.source)
         for one in hold.rejected
     )

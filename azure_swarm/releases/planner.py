@@ -8,8 +8,8 @@ spec. A job whose last run has failed runs again too, and a suspended job does n
 leaves a job's spec alone, and only a later update suspends it. So if a fix directly follows the
 rollback, a job that has completed with the same spec does not run again.
 
-The spec has the image's digest, which changes with any file of the build context. That includes a
-compose file in the context, although only a change of source code ends a rollback.
+The spec has the image's digest, which changes with any file that its build reads. That may include
+a compose file, although only a change of source code ends a rollback.
 
 docs/adr/releases.md defines the terms, and tests/unit/releases/planner has a file for each case.
 """

@@ -346,14 +346,14 @@ class Record:
         """Return the last successful version of a service."""
         return self.unreleased.get(name) or self.services.get(name)
 
-    def find_source(self, name: str, image: str) -> str:
-        """Return the build hash, digest or tag that a service's image came from, if recorded."""
+    def find_build(self, name: str, image: str) -> versions.Version:
+        """Return a version that says where a service's image came from; empty if none does."""
         history = [release.services for release in reversed(self.releases)]
         for services in (self.unreleased, self.services, *history):
             version = services.get(name)
             if version and version.source and version.image == image:
-                return version.source
-        return ""
+                return version
+        return versions.Version("")
 
     def add(
         self,

@@ -50,6 +50,7 @@ _IGNORED_PATHS = (
     "TaskTemplate.ForceUpdate",
 )
 _HASH_DIGITS = 16
+_ALIAS = "|"
 _NAMED_HOST = re.compile(r"//[a-z][\w.-]*:\d+")
 
 
@@ -62,7 +63,8 @@ class Version:
     """The origin of the image: a build's content hash, a promoted digest, or a tag.
 
     If the build context has files that are not source code, or the image is promoted, the hash
-    of the source code alone follows after a space.
+    of the source code alone follows after a space. Either hash may be followed by aliases, each
+    after a `|`: the hashes that other values of `defaultsVersion` compute for the same files.
     """
     hashes: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The hash of every part."""
@@ -77,6 +79,8 @@ class Version:
     """The parts that set a backend port, such as `variable PORT`."""
     is_retriable: bool = False
     """Whether a hold rejects this version only until the next promotion."""
+    untracked: Sequence[str] = dataclasses.field(default=(), compare=False)
+    """The folders that its build has read and git does not track, from the project's folder."""
 
     @property
     def digest(self) -> str:
@@ -100,15 +104,30 @@ class Version:
     def has_source(self, source: str) -> bool:
         """True if this version's image came from the given build hash, tag or digest."""
         tag = self.source.partition("@")[0]
-        known = {*self.source.split(), tag, self.digest, f"{tag}@{self.digest}"}
-        return not known.isdisjoint(source.split())
+        known = {*_split(self.source), tag, self.digest, f"{tag}@{self.digest}"}
+        return not known.isdisjoint(_split(source))
 
     def has_content(self, source: str) -> bool:
         """True if this version's image came from an identical build context or image reference.
 
         Unlike `has_source`, this also compares untracked files, compose files and stack files.
         """
-        return self.source.partition(" ")[0] == source.partition(" ")[0]
+        return is_same_hash(self.source.partition(" ")[0], source.partition(" ")[0])
+
+    def add_aliases(self, other: "Version") -> "Version":
+        """Return this version with the hashes that another has for the same source code.
+
+        A rollback from before `defaultsVersion` 3 then outlasts edits that no build reads.
+        """
+        has_aliases = _ALIAS in self.code
+        if (
+            has_aliases
+            or _ALIAS not in other.code
+            or not is_same_hash(self.code, other.code)
+        ):
+            return self
+        others = self.source.split()[:-1] or [self.source]
+        return dataclasses.replace(self, source=" ".join([*others, other.code]))
 
     def list_changes(self, other: "Version") -> list[str]:
         """List the spec fields that differ; empty if either version has only its image recorded."""
@@ -199,6 +218,20 @@ class Version:
             backend_ports=parts.get(BACKEND_PORT, self.backend_ports),
             port_parts=self.port_parts,
         )
+
+
+def join_aliases(hashes: Sequence[str]) -> str:
+    """Return the part of a `Version.source` for hashes that describe the same files."""
+    return _ALIAS.join(dict.fromkeys(_split(" ".join(hashes))))
+
+
+def is_same_hash(text: str, other: str) -> bool:
+    """True if two parts of a `Version.source` are equal, or have an alias in common."""
+    return not set(text.split(_ALIAS)).isdisjoint(other.split(_ALIAS))
+
+
+def _split(source: str) -> list[str]:
+    return source.replace(_ALIAS, " ").split()
 
 
 def _differ_only_in_start(check: ApiObject, other: ApiObject) -> bool:

@@ -33,7 +33,7 @@ def hash_context(
     ignored = _read_ignored(context, dockerfile)
     digest = hashlib.sha256("\0".join(extra).encode())
     try:
-        for name, entry in _list_entries(context, ignored, skipped):
+        for name, entry in _list_entries(context, ignored, skipped, only):
             if not is_within(name, only):
                 continue
             digest.update(f"\0{name}\0".encode())
@@ -47,11 +47,7 @@ def hash_context(
                     while block := file.read(_BLOCK):
                         digest.update(block)
     except OSError as error:
-        sentence = (
-            f"{error.filename} must be readable, or excluded by .dockerignore; "
-            f"got '{error.strerror}'."
-        )
-        raise inputs.ComponentError(sentence) from error
+        raise _refuse_unreadable(error) from error
     return digest.hexdigest()[:_HASH_DIGITS]
 
 
@@ -62,7 +58,7 @@ def list_files(
     only: Collection[str],
 ) -> list[str]:
     """List the regular files that `hash_context` reads with the same arguments."""
-    entries = _list_entries(context, _read_ignored(context, dockerfile), skipped)
+    entries = _list_entries(context, _read_ignored(context, dockerfile), skipped, only)
     return [
         name for name, entry in entries if is_within(name, only) and entry.is_file()
     ]
@@ -75,6 +71,16 @@ def is_within(name: str, paths: Collection[str]) -> bool:
     return "/" in name and is_within(os.path.dirname(name), paths)
 
 
+def overlaps(name: str, paths: Collection[str]) -> bool:
+    """True if a path in a build context is within `paths`, or contains one of them."""
+    return is_within(name, paths) or any(path.startswith(f"{name}/") for path in paths)
+
+
+def is_ignored(context: pathlib.Path, dockerfile: pathlib.Path, folder: str) -> bool:
+    """True if .dockerignore excludes a folder of a build context."""
+    return folder in _read_ignored(context, dockerfile)
+
+
 def list_untracked(context: pathlib.Path, dockerfile: pathlib.Path) -> list[str]:
     """List the topmost paths in a build context that git does not track.
 
@@ -83,9 +89,13 @@ def list_untracked(context: pathlib.Path, dockerfile: pathlib.Path) -> list[str]
     tracked = _list_tracked(context)
     if not tracked:
         return []
-    entries = _list_entries(context, _read_ignored(context, dockerfile), ())
-    untracked = {name for name, _ in entries if name not in tracked}
-    return sorted(name for name in untracked if os.path.dirname(name) not in untracked)
+    ignored = _read_ignored(context, dockerfile)
+    untracked: set[str] = set()
+    # A folder is listed before its content, so the content of an untracked folder is not read.
+    for name, _ in _list_entries(context, ignored, untracked, (".",)):
+        if name not in tracked:
+            untracked.add(name)
+    return sorted(untracked)
 
 
 def _list_tracked(folder: pathlib.Path) -> set[str]:
@@ -109,14 +119,29 @@ def _read_ignored(
         raise inputs.ComponentError(str(error)) from error
 
 
+def _refuse_unreadable(error: OSError) -> inputs.ComponentError:
+    return inputs.ComponentError(
+        f"{error.filename} must be readable, or excluded by .dockerignore; "
+        f"got '{error.strerror}'."
+    )
+
+
 def _list_entries(
     folder: str | pathlib.Path,
     ignored: dockerignore.Ignored,
     skipped: Collection[str],
+    only: Collection[str],
     prefix: str = "",
 ) -> Iterator[tuple[str, Entry]]:
-    """List a folder recursively, skipping ignored files and editor, OS or tool leftovers."""
-    for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
+    """List a folder recursively, skipping ignored files and editor, OS or tool leftovers.
+
+    A subfolder is opened only if it overlaps with `only`, and is still not in `skipped`.
+    """
+    try:
+        entries = sorted(os.scandir(folder), key=lambda entry: entry.name)
+    except OSError as error:
+        raise _refuse_unreadable(error) from error
+    for entry in entries:
         name = f"{prefix}{entry.name}"
         if entry.name == FILES or local_folders.is_leftover(entry.name):
             continue
@@ -126,5 +151,6 @@ def _list_entries(
             yield name, entry
         elif not ignored.may_keep_some_of(name):
             continue
-        if entry.is_dir(follow_symlinks=False):
-            yield from _list_entries(entry.path, ignored, skipped, f"{name}/")
+        is_needed = entry.is_dir(follow_symlinks=False) and overlaps(name, only)
+        if is_needed and name not in skipped:
+            yield from _list_entries(entry.path, ignored, skipped, only, f"{name}/")

@@ -11,7 +11,12 @@ import pulumi_docker as docker
 
 from azure_swarm import failures, plugins
 from azure_swarm.components import inputs, last_update, validators
-from azure_swarm.components.registry import build_context, build_logs
+from azure_swarm.components.registry import (
+    build_context,
+    build_hashes,
+    build_logs,
+    build_secrets,
+)
 from azure_swarm.engine_api import names
 
 _TYPE = "azure-swarm:components:ContainerImage"
@@ -21,10 +26,21 @@ _LAST_LINES = 20
 _TIMEOUTS = pulumi.CustomTimeouts(create="3h", update="3h")
 # Docker Engine uses Docker Hub credentials only if they have this server address.
 _DOCKER_HUB = "https://index.docker.io/v1/"
+_CACHE_VARIABLE = "AZURE_SWARM_BUILD_CACHE"
+# These inputs differ between machines, or are missing in an older state. A change that matters
+# also changes a trigger, and Pulumi then gives the new build its current inputs.
+_MACHINE_INPUTS = (
+    "platform",
+    "context",
+    "dockerfile",
+    "secrets",
+    "cacheFroms",
+    "cacheTos",
+)
 _FILES = pathlib.Path(build_context.FILES)
 """The folder for build logs and for inline Dockerfiles, which must be written to files.
 
-It is inside the project because a preview compares the paths, so they must be the same on
+It is inside the project because a preview compares a log's path, so that must be the same on
 every machine.
 """
 
@@ -121,17 +137,21 @@ class ContainerImage(pulumi.ComponentResource):
         opts: pulumi.ResourceOptions | None = None,
         *,
         not_source: Collection[str] = (),
+        reads: Collection[str] | None = None,
+        secrets: Mapping[str, build_secrets.Secret] | None = None,
     ) -> None:
-        dockerfile, options = _prepare_build(name, args)
-        context = pathlib.Path(args["context"])
-        content = _hash_content(args, dockerfile, options)
+        build = _prepare_build(name, args, reads)
+        options = build.options
+        cache_options = _make_cache_options(args["repository"], options)
+        content = build.hash_content()
         facts = {"content": content}
         super().__init__(_TYPE, name, facts, opts)
         self.content_hash = content
         # A rollback holds until this changes; see `Version.source`.
-        self.source = content
-        if not_source:
-            self.source += f" {_hash_content(args, dockerfile, options, not_source)}"
+        self.source = build.make_source(content, not_source)
+        if secrets and not find_pushed_digest(name, content):
+            build_secrets.warn_of_missing(secrets, self)
+        supply = build_secrets.Supply(secrets or {})
 
         log = _FILES / f"{name}.log"
         _FILES.mkdir(exist_ok=True)
@@ -161,13 +181,15 @@ class ContainerImage(pulumi.ComponentResource):
             f"{name}-build",
             name=pulumi.Output.concat(push_server, "/", repository, ":", content),
             build={
-                "context": os.path.relpath(context),
-                "dockerfile": os.path.relpath(dockerfile, context),
+                "context": os.path.relpath(build.context),
+                "dockerfile": os.path.relpath(build.dockerfile, build.context),
                 "build_args": dict(args.get("build_args", {})),
                 "target": args.get("target", ""),
                 "build_log_file": str(log),
                 "platform": args.get("platform"),
                 **options,
+                **cache_options,
+                "secrets": [*options.get("secrets", ()), *supply.options] or None,
             },
             triggers={"content": content},
             opts=pulumi.ResourceOptions(
@@ -178,14 +200,18 @@ class ContainerImage(pulumi.ComponentResource):
                 hooks=pulumi.ResourceHookBinding(
                     on_error=[pulumi.ErrorHook(f"{name}-log", show_log)]
                 ),
+                ignore_changes=[f"build.{key}" for key in _MACHINE_INPUTS],
                 # A changed platform rebuilds the image, unless the state records no
                 # platform. Such an image already has the right platform, or its hosts could
                 # not run it.
-                ignore_changes=["build.platform"],
                 replacement_trigger=args.get("platform"),
             ),
         )
         self._built: docker.RemoteImage = built
+        if supply.options:
+            self._cleanup: pulumi.Output[None] = pulumi.Output.from_input(
+                supply.delete_after(built)
+            )
         if plugins.is_run_by_pulumi() and not pulumi.runtime.is_dry_run():
             # Pulumi waits for every output.
             self._progress: pulumi.Output[None] = pulumi.Output.from_input(
@@ -222,9 +248,11 @@ async def _wait_for(resources: Sequence[pulumi.Resource]) -> list[pulumi.Resourc
     return []
 
 
-def hash_content(name: str, args: ContainerImageArgs) -> str:
+def hash_content(
+    name: str, args: ContainerImageArgs, reads: Collection[str] | None = None
+) -> str:
     """Return the `content_hash` that an image would have, without declaring it."""
-    return _hash_content(args, *_prepare_build(name, args))
+    return _prepare_build(name, args, reads).hash_content()
 
 
 def find_pushed_digest(name: str, content_hash: str) -> str:
@@ -241,9 +269,9 @@ def find_pushed_digest(name: str, content_hash: str) -> str:
 
 
 def _prepare_build(
-    name: str, args: ContainerImageArgs
-) -> tuple[pathlib.Path, dict[str, Any]]:
-    """Check the arguments, and return the Dockerfile and the options of the build."""
+    name: str, args: ContainerImageArgs, reads: Collection[str] | None
+) -> build_hashes.BuildInputs:
+    """Check the arguments, and return the inputs of the build."""
     with inputs.Checks(f"ContainerImage '{name}'") as checks:
         checks.check(ContainerImageArgs, args)
         context = pathlib.Path(args["context"])
@@ -264,7 +292,7 @@ def _prepare_build(
     # Make paths relative to the project, where the plugin runs, so that two checkouts of
     # the same commit build the same image.
     options = dict(args.get("options", {}))
-    if contexts := options.get("additional_contexts"):
+    if contexts := options.get("additional_contexts", {}):
         options["additional_contexts"] = [
             f"{key}={_make_relative(place)}" for key, place in contexts.items()
         ]
@@ -272,32 +300,33 @@ def _prepare_build(
         options["secrets"] = [
             {**secret, "src": _make_relative(secret["src"])} for secret in secrets
         ]
-    return dockerfile, options
+    return build_hashes.BuildInputs(
+        context=context,
+        dockerfile=dockerfile,
+        target=args.get("target", ""),
+        arguments=args.get("build_args", {}),
+        options=options,
+        other_contexts=[
+            pathlib.Path(one) for one in contexts.values() if os.path.isdir(one)
+        ],
+        reads=reads,
+    )
 
 
-def _hash_content(
-    args: ContainerImageArgs,
-    dockerfile: pathlib.Path,
-    options: Mapping[str, Any],
-    skipped: Collection[str] = (),
-) -> str:
-    """Return a hash of an image's build inputs: contexts, Dockerfile, arguments and options.
-
-    The default platform is excluded, because earlier releases did not set it.
-    """
-    extra = [
-        dockerfile.read_text(encoding="utf-8", errors="backslashreplace"),
-        args.get("target", ""),
-        repr(sorted(args.get("build_args", {}).items())),
-    ]
-    if options:
-        extra.append(repr(sorted(options.items())))
-    for place in args.get("options", {}).get("additional_contexts", {}).values():
-        folder = pathlib.Path(place)
-        if folder.is_dir():
-            extra.append(build_context.hash_context(folder))
-    context = pathlib.Path(args["context"])
-    return build_context.hash_context(context, extra, dockerfile, skipped)
+def _make_cache_options(repository: str, options: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the options for the build cache of this machine, unless the build has its own."""
+    kind = os.environ.get(_CACHE_VARIABLE, "")
+    if kind not in ("", "gha"):
+        raise inputs.ComponentError(
+            f"The environment variable {_CACHE_VARIABLE} must be 'gha' or empty; got '{kind}'."
+        )
+    if not kind or options.get("cache_tos"):
+        return {}
+    cache = f"type=gha,scope={repository}"
+    return {
+        "cache_froms": [*options.get("cache_froms", ()), cache],
+        "cache_tos": [f"{cache},mode=max,ignore-error=true"],
+    }
 
 
 def make_login(

@@ -53,6 +53,8 @@ class Checkout:
         """The images in this machine's Docker engine, by name."""
         self.builds = []
         """The versions that this machine has built or tried to build."""
+        self.build_inputs = []
+        """The input `build` of each of those builds."""
         self.variables = {"GITHUB_ACTOR": name}
         """Additional environment variables of its commands."""
 

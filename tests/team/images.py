@@ -130,6 +130,7 @@ class _Build(_Image):
         file = pathlib.Path(inputs["build"]["context"], "version")
         version = _read_version(self._checkout.folder / "deploy" / file)
         self._checkout.builds.append(version)
+        self._checkout.build_inputs.append(self._read_secrets(inputs["build"]))
         if "typo" in version:
             raise kit.ResourceError("Error running buildx build: failed to solve")
 
@@ -137,6 +138,17 @@ class _Build(_Image):
         image = self._registries.create_image(version, builder)
         self._checkout.images[inputs["name"]] = image
         return kit.CreateResult(image.digest, {"imageId": image.digest})
+
+    def _read_secrets(self, build):
+        """Return a build's inputs, with the `value` that the builder reads for each secret."""
+        secrets = []
+        for secret in build.get("secrets") or ():
+            if "env" in secret:
+                value = self._checkout.variables.get(secret["env"], "")
+            else:
+                value = (self._checkout.folder / "deploy" / secret["src"]).read_text()
+            secrets.append({**secret, "value": value})
+        return {**build, "secrets": secrets}
 
     async def read(self, context, resource_id, state):
         image = self._checkout.images.get(state["name"])

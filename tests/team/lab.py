@@ -88,6 +88,8 @@ class Lab(contextlib.ExitStack):
         """Decides by its ContainerSpec whether a container fails when it starts."""
         self.image_volumes = {}
         """The VOLUME paths of pulled images, such as `mysql:9`."""
+        self.triggers = {}
+        """The ONBUILD instructions of base images."""
         self.unreadable = set()
         """The images that only the hosts can read."""
         self.active = None
@@ -275,7 +277,7 @@ class Lab(contextlib.ExitStack):
             return None
         volumes = {path: {} for path in self.image_volumes.get(image, ())}
         _, config = self._find_database(image)
-        return {"Volumes": volumes, **config}
+        return {"Volumes": volumes, "OnBuild": self.triggers.get(image), **config}
 
     def _find_database(self, image):
         """Return the double of a database's image, and the image's configuration."""

@@ -48,11 +48,7 @@ def make_promotion(
     if stack.defaults.pins_tags:
         pulled = _list_pulled(source_record, release, database_images)
     untested = list_untested(written, release)
-    codes = {
-        version.digest: version.code
-        for known in source_record.releases
-        for version in known.services.values()
-    }
+    codes = _index_codes(source_record)
     root = stack.project.folder.resolve()
     edited = [
         one for one in release.applications if not release.matches_files(one, root)
@@ -90,6 +86,16 @@ def _list_built(
     }
 
 
+def _index_codes(stored: record.Record) -> dict[str, str]:
+    """Return the hash of each released image's source code, with the aliases of all releases."""
+    codes: dict[str, str] = {}
+    for release in stored.releases:
+        for version in release.services.values():
+            earlier = codes.get(version.digest, "")
+            codes[version.digest] = versions.join_aliases([version.code, earlier])
+    return codes
+
+
 def _identify(digest: str, codes: Mapping[str, str], stored: record.Record) -> str:
     """Return the source of a promoted image: its digest, and the hash of its source code.
 
@@ -98,13 +104,16 @@ def _identify(digest: str, codes: Mapping[str, str], stored: record.Record) -> s
     code = codes.get(digest)
     if not code:
         return digest
+
+    def has_code(version: versions.Version) -> bool:
+        return versions.is_same_hash(codes.get(version.digest, ""), code)
+
     rejected = set()
     is_untracked = []
     for hold in stored.holds.values():
-        if same := [one for one in hold.rejected if codes.get(one.digest) == code]:
+        if same := list(filter(has_code, hold.rejected)):
             rejected |= {one.digest for one in same if not one.code}
-            has_code = codes.get(hold.target.digest) == code
-            is_untracked.append(has_code and not hold.restores_values)
+            is_untracked.append(has_code(hold.target) and not hold.restores_values)
     if is_untracked and all(is_untracked):
         # The releases differ only in untracked files, such as a JAR, and so will the fix.
         return digest

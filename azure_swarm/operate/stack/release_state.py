@@ -153,8 +153,10 @@ def read_versions(
         version = versions.make_version(spec, configs, secret_parts)
 
         source = sources.get(version.image.partition("@")[2], Service(stated).image)
-        source = stored.find_source(name, version.image) or source
-        found[name] = dataclasses.replace(version, source=source)
+        recorded = stored.find_build(name, version.image)
+        found[name] = dataclasses.replace(
+            version, source=recorded.source or source, untracked=recorded.untracked
+        )
     return found
 
 

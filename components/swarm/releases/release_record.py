@@ -198,18 +198,26 @@ class ReleaseRecord(pulumi.ComponentResource):
             # Removing the replicas of a suspended job is not a new release.
             return stored.services[name]
 
-        source = stored.find_source(name, image)
+        recorded = stored.find_build(name, image)
         hold = service.planned.first.hold
-        if hold and hold.target.image == image:
-            source = source or hold.target.source
+        if hold and hold.target.image == image and not recorded.source:
+            recorded = hold.target
+        source = recorded.source
+        untracked = recorded.untracked
         requested = service.planned.requested
         wanted = await pulumi.Output.all(
             requested.image, requested.actual_source
         ).future()
         is_kept = source and self._update.keeps_images
-        if wanted and not is_kept and versions.is_same_image(wanted[0], image):
+        # A reused image was built from the requested files, whose hash may have a new alias.
+        is_reused = requested.files and image == service.planned.first.reusable
+        is_requested = wanted and versions.is_same_image(wanted[0], image)
+        if wanted and not is_kept and (is_requested or is_reused):
             source = wanted[1] or source
-        return dataclasses.replace(version, image=image, source=source)
+            untracked = requested.files.list_folders() if requested.files else ()
+        return dataclasses.replace(
+            version, image=image, source=source, untracked=untracked
+        )
 
 
 async def _read_output(resource: pulumi.Resource, key: str) -> Any:

@@ -2,7 +2,7 @@
 
 import dataclasses
 import fnmatch
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any, NotRequired, TypedDict
 
 import pulumi
@@ -49,6 +49,8 @@ class Requested:
     """The digest of an earlier build of this source, if the state still has that build."""
     follows_tag: bool = False
     """Whether this update gives the image's tag its current digest."""
+    files: build_sources.BuildSources | None = None
+    """The files that this update builds the image from."""
 
 
 class ServiceImages:
@@ -321,11 +323,12 @@ class ServiceImages:
         # The release record does not have the images of our own applications.
         is_lost = self._model.name in record.BUILT_IN and not self._find_kept(service)
         is_kept = self._update.request.keep_images and not is_lost
+        files = build_sources.BuildSources(self._model, service, self._cluster.defaults)
         # An unchanged build stays in the state, so the next update need not repeat it.
-        if is_kept and not _is_pushed(name, args):
+        if is_kept and not _is_pushed(name, args, files.hashed_paths):
             return Requested(Supply.BUILD, "", "", "")
 
-        image = build_sources.declare(name, args, self._child, self._model.files)
+        image = files.declare(name, args, self._child)
         self._first_builds.setdefault(group, image)
 
         def find_source(triggers: Any) -> Any:
@@ -340,6 +343,7 @@ class ServiceImages:
             image.pushed.triggers.apply(find_source),
             is_reusable=True,
             pushed_digest=container_image.find_pushed_digest(name, image.content_hash),
+            files=files,
         )
 
     def _mirror_image(self, name: str, image: str) -> copied_image.CopiedImage | None:
@@ -387,10 +391,12 @@ class ServiceImages:
         )
 
 
-def _is_pushed(name: str, args: container_image.ContainerImageArgs) -> bool:
+def _is_pushed(
+    name: str, args: container_image.ContainerImageArgs, reads: Collection[str] | None
+) -> bool:
     """True if the state has a build of the checkout's current context."""
     try:
-        content_hash = container_image.hash_content(name, args)
+        content_hash = container_image.hash_content(name, args, reads)
     except inputs.ComponentError:
         # The deployed files may name a context that the checkout no longer has.
         return False

@@ -74,6 +74,7 @@ class ServicePlans:
         for name in keys:
             if refusal := self._find_refusal(name, first[name]):
                 raise inputs.ComponentError(refusal)
+            self._check_build(name, first[name])
         self.by_key = {
             key: Planned(
                 services[name],
@@ -135,6 +136,15 @@ class ServicePlans:
                     self._situation.services[name], reason, subject
                 )
         return ""
+
+    def _check_build(self, name: str, plan: plans.Plan) -> None:
+        """Refuse a new image for which this machine is missing files, or warn of it."""
+        files = self._requested[name].files
+        is_new = plan.state is plans.State.REQUESTED and not plan.reusable
+        is_builder = self._situation.services[name].image_owner == name
+        if files and is_new and is_builder:
+            running = self._cluster.update.record.find_working(name)
+            files.require_complete(name, running.untracked if running else ())
 
     def _settle(self, name: str, first: plans.Plan) -> inputs.OrOutput[plans.Plan]:
         """Return a service's final plan, and warn of its reasons once it is known."""

@@ -13,7 +13,7 @@ import pulumi
 
 from azure_swarm import compose, plugins
 from azure_swarm.components import last_update
-from azure_swarm.compose import dockerfiles
+from azure_swarm.compose import build_reads, dockerfiles
 from azure_swarm.engine_api import Service, databases, mounts
 
 OUTPUT = "imageVolumes"
@@ -64,7 +64,19 @@ def read(model: compose.StackSpec, access: Access) -> None:
         if stage.base in found and stage.base not in result.health_checks
         if not stage.health_check and _needs_timings(model.services[key])
     }
+    # The base of any stage may have `ONBUILD` instructions, which version 0.4.0 did not record.
+    bases = {
+        base
+        for build in model.builds.values()
+        for base in build_reads.find(build).bases
+    }
+    result.has_triggers.update(_recall(bases, _read_record("triggers")))
+    incomplete |= bases if access.pull else bases - result.has_triggers.keys()
     for image, paths in look_up(sorted(unknown | incomplete), access).items():
+        if image in bases:
+            result.has_triggers[image] = paths["hasTriggers"]
+        if image not in images:
+            continue
         result.workdirs[image] = paths["workdir"]
         result.health_checks[image] = paths["healthCheck"]
         if image in unknown:
@@ -88,7 +100,7 @@ def _recall(images: set[str], recorded: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def look_up(images: Sequence[str], access: Access) -> dict[str, Any]:
-    """Return the `volumes`, `workdir` and `healthCheck` of each readable image; none in mocks."""
+    """Return what `listImagePaths` reports about each readable image; nothing in mocks."""
     if not images or not plugins.is_run_by_pulumi():
         return {}
     plugins.provide()
@@ -128,11 +140,13 @@ def make_record(model: compose.StackSpec) -> dict[str, Any]:
     images = {_hash(image): paths for image, paths in found.by_image.items()}
     workdirs = {_hash(image): path for image, path in found.workdirs.items()}
     checks = {_hash(image): check for image, check in found.health_checks.items()}
+    triggers = {_hash(image): value for image, value in found.has_triggers.items()}
     return {
         "images": images,
         "anonymous": anonymous,
         "workdirs": workdirs,
         "healthChecks": checks,
+        "triggers": triggers,
     }
 
 

@@ -77,7 +77,12 @@ def _record(plan: program.Plan, previous: str) -> Sequence[recording.Registratio
 
     def look_up(images: Iterable[str], _access: object) -> dict[str, dict]:
         return {
-            image: {"volumes": program.IMAGES[image], "workdir": "/", "healthCheck": {}}
+            image: {
+                "volumes": program.IMAGES[image],
+                "workdir": "/",
+                "healthCheck": {},
+                "hasTriggers": False,
+            }
             for image in images
             if plan.reads_images
         }

@@ -33,7 +33,7 @@ async def list_paths(arguments: kit.Plain) -> kit.Plain:
 
     It takes `images`, `accounts` (user:password by server) and `authorities` (CA
     certificates). It returns the `volumes`, the `workdir` and the timings of the `healthCheck`
-    of each readable image.
+    of each readable image, and `hasTriggers` for its `ONBUILD` instructions.
     """
     accounts = arguments.get("accounts") or {}
     authorities = arguments.get("authorities") or ()
@@ -51,6 +51,7 @@ async def list_paths(arguments: kit.Plain) -> kit.Plain:
                 "volumes": sorted(path for path in paths if path.startswith("/")),
                 "workdir": config.get("WorkingDir") or "/",
                 "healthCheck": _read_timings(config.get("Healthcheck") or {}),
+                "hasTriggers": bool(config.get("OnBuild")),
             }
 
     await asyncio.gather(

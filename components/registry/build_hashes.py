@@ -1,0 +1,89 @@
+"""Hashes the inputs of a build: its files, Dockerfile, arguments and options.
+
+Earlier versions and an older `defaultsVersion` hash more inputs. Their hashes are kept as
+aliases, so that the same inputs still match the images and rollbacks of the release record.
+"""
+
+import contextlib
+import dataclasses
+import pathlib
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any
+
+from azure_swarm.components import inputs
+from azure_swarm.components.registry import build_context
+from azure_swarm.releases import versions
+
+_CACHE_OPTIONS = ("cache_froms", "cache_tos")
+"""The options that change only the duration of a build."""
+
+
+@dataclasses.dataclass(frozen=True)
+class BuildInputs:
+    """Everything that an image is built from.
+
+    The default platform is excluded, because earlier releases did not set it.
+    """
+
+    context: pathlib.Path
+    dockerfile: pathlib.Path
+    target: str
+    arguments: Mapping[str, str]
+    options: Mapping[str, Any]
+    other_contexts: Sequence[pathlib.Path]
+    reads: Collection[str] | None
+    """The paths that the Dockerfile can read, or None to hash as `defaultsVersion` 2 does."""
+
+    def hash_content(self) -> str:
+        """Return the hash that decides whether the image is built again."""
+        if self.reads is None:
+            return self._hash(self.options)
+        return self._hash(self._drop_cache_options(), only=self.reads)
+
+    def make_source(self, content: str, not_source: Collection[str]) -> str:
+        """Return the `Version.source`, given `hash_content` and the paths that are not code."""
+        is_whole = self.reads is None or "." in self.reads
+        has_aliases = not is_whole or self._drop_cache_options() != self.options
+        aliases = self._list_whole_hashes(()) if has_aliases else []
+        source = versions.join_aliases([content, *aliases])
+        if not not_source:
+            return source
+        # An untracked file, such as a JAR, may be compiled from any file of the context.
+        reads_only_code = self.reads is not None and not any(
+            build_context.overlaps(path, self.reads) for path in not_source
+        )
+        codes = [content] if reads_only_code else []
+        codes += self._list_whole_hashes(not_source)
+        return f"{source} {versions.join_aliases(codes or [content])}"
+
+    def _list_whole_hashes(self, skipped: Collection[str]) -> list[str]:
+        """List the hashes of the whole context, with and without the cache options."""
+        plain = self._drop_cache_options()
+        variants = [self.options] if plain == self.options else [self.options, plain]
+        # The builder does not need to open the files that the Dockerfile cannot read.
+        with contextlib.suppress(inputs.ComponentError):
+            return [self._hash(options, skipped) for options in variants]
+        return []
+
+    def _drop_cache_options(self) -> dict[str, Any]:
+        return {
+            key: self.options[key] for key in self.options if key not in _CACHE_OPTIONS
+        }
+
+    def _hash(
+        self,
+        options: Mapping[str, Any],
+        skipped: Collection[str] = (),
+        only: Collection[str] = (".",),
+    ) -> str:
+        extra = [
+            self.dockerfile.read_text(encoding="utf-8", errors="backslashreplace"),
+            self.target,
+            repr(sorted(self.arguments.items())),
+        ]
+        if options:
+            extra.append(repr(sorted(options.items())))
+        extra += map(build_context.hash_context, self.other_contexts)
+        return build_context.hash_context(
+            self.context, extra, self.dockerfile, skipped, only
+        )
