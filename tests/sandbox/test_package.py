@@ -114,7 +114,11 @@ def read_metadata(wheel):
 
 def read_requirements(lines):
     parsed = map(requirements.Requirement, lines)
-    return {requirement.name: requirement.specifier for requirement in parsed}
+    return {
+        requirement.name: requirement.specifier
+        for requirement in parsed
+        if not requirement.marker or requirement.marker.evaluate()
+    }
 
 
 @pytest.mark.parametrize(

@@ -6,6 +6,7 @@ import importlib.metadata
 import re
 import subprocess
 import sys
+import tomllib
 
 import pytest
 from packaging.requirements import Requirement
@@ -64,6 +65,29 @@ def test_the_installed_packages_have_all_their_dependencies():
     )
 
     assert done.returncode == 0, done.stdout
+
+
+@pytest.mark.parametrize(
+    ("system", "machine", "expected"),
+    [
+        # 48.0.1 has the last wheel for an Intel Mac. pip prefers a newer source release to it.
+        ("darwin", "x86_64", ["48.0.1"]),
+        ("darwin", "arm64", ["50.0.2", "51.0.0"]),
+        ("linux", "x86_64", ["50.0.2", "51.0.0"]),
+    ],
+)
+def test_each_machine_gets_a_cryptography_with_a_wheel(system, machine, expected):
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+    environment = {"sys_platform": system, "platform_machine": machine}
+
+    (allowed,) = [
+        requirement.specifier
+        for requirement in map(Requirement, project["dependencies"])
+        if requirement.name == "cryptography"
+        and (not requirement.marker or requirement.marker.evaluate(environment))
+    ]
+
+    assert list(allowed.filter(["48.0.1", "49.0.0", "50.0.2", "51.0.0"])) == expected
 
 
 def test_no_lock_names_a_registry():
