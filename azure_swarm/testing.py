@@ -121,12 +121,6 @@ def deploy(
         configuration[full_key] = value
 
     def run() -> None:
-        try:
-            asyncio.get_event_loop()
-        except RuntimeError:
-            # Pulumi expects a loop, and a test that called `asyncio.run` has removed it.
-            asyncio.set_event_loop(asyncio.new_event_loop())
-
         monitor = _Monitor(Mocks(preview, answers), deployment.resources, failing)
         config.set_all_config(configuration)
         mocks.set_mocks(
@@ -416,7 +410,8 @@ def unwrap(value: Any) -> Any:
 class Mocks(mocks.Mocks):
     """Answers as the providers do.
 
-    In a preview it omits computed outputs, so the program does not know them.
+    In a preview it omits computed outputs, so the program does not know them. It creates
+    an event loop if the thread has none.
     """
 
     def __init__(
@@ -426,6 +421,12 @@ class Mocks(mocks.Mocks):
     ) -> None:
         self._preview = preview
         self._answers = answers or {}
+        try:
+            asyncio.get_event_loop()
+        except RuntimeError:
+            # `set_mocks` needs a loop. Python 3.14 and newer do not create one on demand,
+            # and neither do older versions after `asyncio.run`.
+            asyncio.set_event_loop(asyncio.new_event_loop())
 
     def new_resource(
         self,

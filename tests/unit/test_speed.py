@@ -90,6 +90,8 @@ print(gc.isenabled(), "pulumi_azure_native.network.vpn_site" in sys.modules)
 
 
 _DECLARE = """
+import asyncio
+
 class Mocks(pulumi.runtime.Mocks):
     def new_resource(self, args):
         return "id", {}
@@ -97,6 +99,7 @@ class Mocks(pulumi.runtime.Mocks):
     def call(self, args):
         return {}
 
+asyncio.set_event_loop(asyncio.new_event_loop())
 pulumi.runtime.set_mocks(Mocks())
 engine = pulumi.runtime.settings.get_engine()
 engine.Log = lambda request: print(request.message)

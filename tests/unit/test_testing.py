@@ -184,8 +184,11 @@ def test_a_program_that_exits_in_an_output_does_not_end_the_next_one():
 
 def test_a_cluster_runs_under_the_mocks_of_pulumi_without_an_organization():
     program = """
+import asyncio
 import pulumi
 from azure_swarm import AccessOptions, Cluster, testing
+# As in Python 3.14 and newer, which create no event loop on demand.
+asyncio.set_event_loop(None)
 pulumi.runtime.set_mocks(testing.Mocks(preview=False))
 args = {"access_options": AccessOptions(operator_networks=("203.0.113.0/24",))}
 pulumi.runtime.test(lambda: Cluster("shop", args).registry.server.apply(print))()
@@ -198,11 +201,13 @@ pulumi.runtime.test(lambda: Cluster("shop", args).registry.server.apply(print))(
 
 def test_mocks_that_compute_no_outputs_are_told_to_use_ours():
     program = """
+import asyncio
 import pulumi
 from azure_swarm import AccessOptions, Cluster
 class Echo(pulumi.runtime.Mocks):
     def new_resource(self, args): return args.name, args.inputs
     def call(self, args): return {}
+asyncio.set_event_loop(asyncio.new_event_loop())
 pulumi.runtime.set_mocks(Echo(), preview=False)
 args = {"access_options": AccessOptions(operator_networks=("203.0.113.0/24",))}
 pulumi.runtime.test(lambda: Cluster("shop", args).swarm.urn)()
