@@ -3,6 +3,8 @@
 import json
 import os
 import re
+import shutil
+import subprocess
 import sys
 
 import pytest
@@ -85,7 +87,7 @@ def test_actions_are_pinned_and_no_text_of_the_event_reaches_a_shell(runner):
     steps = [step for job in jobs.values() for step in job["steps"]]
 
     actions = {step["uses"] for step in steps if "uses" in step}
-    assert all(re.fullmatch(r"[\w/]+@[0-9a-f]{40}", action) for action in actions)
+    assert all(re.fullmatch(r"[\w/-]+@[0-9a-f]{40}", action) for action in actions)
     assert not [step for step in steps if "${{" in step.get("run", "")]
 
 
@@ -96,6 +98,39 @@ def test_every_job_has_the_timeout_that_the_upgrade_guide_lists(runner):
     assert yaml.safe_load(guide)["jobs"] == {
         name: {"timeout-minutes": job["timeout-minutes"]} for name, job in jobs.items()
     }
+
+
+def test_the_job_that_builds_has_the_cache_as_the_manual_describes_it(runner):
+    jobs = yaml.safe_load((runner.repository / FILE).read_text())["jobs"]
+    guide = yaml.safe_load(manual.read_code("docs/ci.md#cache-builds", "yaml"))
+    steps = jobs["test"]["steps"]
+    up = [step.get("id") for step in steps].index("up")
+
+    assert jobs["test"]["env"] == {"AZURE_SWARM_BUILD_CACHE": "gha"}
+    assert guide["test"] == {"env": jobs["test"]["env"], "steps": steps[up - 2 : up]}
+
+
+@pytest.mark.skipif(not shutil.which("node"), reason="GitHub runs it with Node.js.")
+def test_the_cache_token_is_masked_before_it_is_exported_for_version_2(runner):
+    job = yaml.safe_load((runner.repository / FILE).read_text())["jobs"]["test"]
+    (script,) = filter(None, [one.get("with", {}).get("script") for one in job["steps"]])
+    core = """const core = {
+        setSecret: (value) => console.log(`mask ${value}`),
+        exportVariable: (name, value) => console.log(`${name}=${value}`),
+    };"""
+    # GitHub's runner gives these to actions, but not to the steps with `run`.
+    variables = {
+        "ACTIONS_RUNTIME_TOKEN": "sesame",
+        "ACTIONS_RESULTS_URL": "https://example.org/",
+        "ACTIONS_CACHE_SERVICE_V2": "True",
+    }
+
+    output = subprocess.check_output(
+        [shutil.which("node"), "--eval", core + script], env=variables, text=True
+    )
+
+    exports = [f"{name}={value}" for name, value in variables.items()]
+    assert output.splitlines() == ["mask sesame", *exports]
 
 
 def test_the_second_preview_updates_the_comment_and_leaves_others_alone(runner):
