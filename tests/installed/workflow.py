@@ -85,6 +85,8 @@ class Runner:
                 r"!cancelled\(\) && (\S+) != 'skipped'", step.get("if", "")
             )
             is_due = awaited[1] in context if awaited else succeeds
+            if file := re.fullmatch(r"hashFiles\('(.+)'\) != ''", step.get("if", "")):
+                is_due &= (self.repository / file[1]).exists()
             if "run" not in step or not is_due:
                 continue
             done = subprocess.run(

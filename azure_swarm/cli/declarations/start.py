@@ -22,10 +22,11 @@ COMMANDS = {
             repeated.
 
             The workflow runs the other actions:
-              comment         writes the preview on stdin into the pull request's comment
-              allow-previews  gives pull requests access to the resource group of test
-              summarize       writes the plan on stdin into the run's summary
-              check-approval  fails unless a person has approved the newest commit
+              fetch-submodules  fetches the git submodules that test and prod read
+              comment           writes the preview on stdin into the pull request's comment
+              allow-previews    gives pull requests access to the resource group of test
+              summarize         writes the plan on stdin into the run's summary
+              check-approval    fails unless a person has approved the newest commit
         """,
         examples=["ci setup"],
         options=[

@@ -16,11 +16,11 @@ _LONGEST_PREVIEW = 60_000
 
 def comment(preview: str) -> None:
     """Write the output of a preview into the pull request's comment, creating it if needed."""
-    repository = _get_variable("GITHUB_REPOSITORY")
-    server = _get_variable("GITHUB_SERVER_URL")
-    log = f"{server}/{repository}/actions/runs/{_get_variable('GITHUB_RUN_ID')}"
+    repository = get_variable("GITHUB_REPOSITORY")
+    server = get_variable("GITHUB_SERVER_URL")
+    log = f"{server}/{repository}/actions/runs/{get_variable('GITHUB_RUN_ID')}"
     heading = (
-        f"Preview of test: {_get_variable('OUTCOME')}. "
+        f"Preview of test: {get_variable('OUTCOME')}. "
         f"The [log]({log}) has the full output."
     )
     # Indented text is not rendered. The summary comes last, so keep the end.
@@ -29,7 +29,7 @@ def comment(preview: str) -> None:
     body = json.dumps({"body": f"{_MARK}\n\n{heading}\n\n    {shown}"})
 
     issues = f"repos/{repository}/issues"
-    comments = f"{issues}/{_get_variable('NUMBER')}/comments"
+    comments = f"{issues}/{get_variable('NUMBER')}/comments"
     for page in gh("api", comments, "--paginate", "--slurp"):
         for found in page:
             if found["user"]["login"] == _BOT and found["body"].startswith(_MARK):
@@ -50,33 +50,34 @@ def summarize(text: str) -> None:
             f"The input must be the plan of 'promote --json'; got {text[:200]!r}."
         ) from error
     approval = (
-        f"gh workflow run deploy.yml --ref {shlex.quote(_get_variable('MAIN_BRANCH'))} "
-        f"-f commit={_get_variable('GITHUB_SHA')} -f release={plan['release']}"
+        f"gh workflow run deploy.yml --ref {shlex.quote(get_variable('MAIN_BRANCH'))} "
+        f"-f commit={get_variable('GITHUB_SHA')} -f release={plan['release']}"
     )
     shown = textwrap.indent(json.dumps(ordered, indent=2), "    ")
-    with open(_get_variable("GITHUB_STEP_SUMMARY"), "a", encoding="utf-8") as summary:
+    with open(get_variable("GITHUB_STEP_SUMMARY"), "a", encoding="utf-8") as summary:
         summary.write(f"{shown}\n\nTo deploy this to prod:\n\n    {approval}\n")
 
 
 def check_approval() -> None:
     """Raise a `ToolError` unless a person has approved this commit, and it is the newest."""
-    event = _get_variable("GITHUB_EVENT_NAME")
+    event = get_variable("GITHUB_EVENT_NAME")
     if event != "workflow_dispatch":
         raise operate.ToolError(
             f"Only a run that a person starts can change prod; got the event {event}."
         )
-    _get_variable("RELEASE")
-    branch = _get_variable("MAIN_BRANCH")
-    path = f"repos/{_get_variable('GITHUB_REPOSITORY')}/git/ref/heads/{branch}"
+    get_variable("RELEASE")
+    branch = get_variable("MAIN_BRANCH")
+    path = f"repos/{get_variable('GITHUB_REPOSITORY')}/git/ref/heads/{branch}"
     newest = gh("api", path)["object"]["sha"]
-    if {_get_variable("COMMIT"), _get_variable("GITHUB_SHA")} != {newest}:
+    if {get_variable("COMMIT"), get_variable("GITHUB_SHA")} != {newest}:
         raise operate.ToolError(
             f"Only the newest commit of {branch} can go to prod. "
             f"Use the command in the GitHub Actions summary of commit {newest}."
         )
 
 
-def _get_variable(name: str) -> str:
+def get_variable(name: str) -> str:
+    """Return an environment variable of the runner, or raise a `ToolError`."""
     if value := os.environ.get(name):
         return value
     raise operate.ToolError(

@@ -113,7 +113,9 @@ def test_the_job_that_builds_has_the_cache_as_the_manual_describes_it(runner):
 @pytest.mark.skipif(not shutil.which("node"), reason="GitHub runs it with Node.js.")
 def test_the_cache_token_is_masked_before_it_is_exported_for_version_2(runner):
     job = yaml.safe_load((runner.repository / FILE).read_text())["jobs"]["test"]
-    (script,) = filter(None, [one.get("with", {}).get("script") for one in job["steps"]])
+    (script,) = filter(
+        None, [one.get("with", {}).get("script") for one in job["steps"]]
+    )
     core = """const core = {
         setSecret: (value) => console.log(`mask ${value}`),
         exportVariable: (name, value) => console.log(`${name}=${value}`),
@@ -253,4 +255,5 @@ def test_jobs_that_log_in_need_no_feature_of_a_paid_plan(runner):
 
     assert [name for name in jobs if "environment" in jobs[name]] == ["approve"]
     assert "permissions" not in jobs["approve"]
-    assert "${{ secrets." not in text
+    # Pull requests can read a repository's secrets, so none may lead to prod.
+    assert re.findall(r"{{ secrets\.(\w+)", text) == ["SUBMODULES_TOKEN"]
