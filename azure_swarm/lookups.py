@@ -8,7 +8,10 @@ import json
 import os
 import pathlib
 import subprocess
+from collections.abc import Iterator
 from typing import Any
+
+_SUBMODULE_MODE = "160000 "
 
 
 def git(folder: pathlib.Path, *arguments: str) -> bytes | None:
@@ -23,6 +26,24 @@ def is_tracked(file: pathlib.Path) -> bool:
     target = pathlib.Path(os.path.realpath(file))
     arguments = ["--literal-pathspecs", "ls-files", "--", target.name]
     return bool(git(target.parent, *arguments))
+
+
+def list_submodules(repository: pathlib.Path) -> Iterator[pathlib.Path]:
+    """List a repository's submodules, including those inside the checked-out ones."""
+    if not (repository / ".gitmodules").is_file():
+        return
+    output = git(repository, "ls-files", "-z", "--stage") or b""
+    for line in os.fsdecode(output).split("\0"):
+        if line.startswith(_SUBMODULE_MODE):
+            submodule = repository / line.partition("\t")[2]
+            yield submodule
+            yield from list_submodules(submodule)
+
+
+def list_nearby_submodules(path: pathlib.Path) -> Iterator[pathlib.Path]:
+    """List the submodules of all repositories that contain a path."""
+    for folder in (path, *path.parents):
+        yield from list_submodules(folder)
 
 
 def az(*arguments: str, seconds: float) -> Any:

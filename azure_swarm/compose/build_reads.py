@@ -11,7 +11,7 @@ import os
 import pathlib
 import posixpath
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 
 from azure_swarm import lookups
 from azure_swarm.compose import conversion, dockerfiles, dockerignore
@@ -42,7 +42,6 @@ _HEREDOC = re.compile(r"<<-?\s*[\"']?\w")
 _FLAGS = re.compile(r"(--\S+\s+)*")
 # Variables, quotes, escapes, sets of characters, and the recursive wildcard of `--parents`.
 _UNCERTAIN = re.compile(r"""[$"'\\[]|\*\*""")
-_SUBMODULE_MODE = "160000 "
 
 
 @dataclasses.dataclass
@@ -263,18 +262,24 @@ def _has_open_quote(flag: str) -> bool:
     return bool(flag.count('"') % 2 or flag.count("'") % 2)
 
 
-def list_submodules(build: conversion.Build) -> list[pathlib.Path]:
-    """List the folders of the git submodules that a build reads, whether checked out or not.
+def list_submodules(
+    build: conversion.Build, reads: Collection[str]
+) -> list[pathlib.Path]:
+    """List the git submodules that a build needs, given the paths that it reads in its context.
 
     A nested submodule is listed once its parent is checked out.
     """
     context = pathlib.Path(os.path.realpath(build.context))
-    paths = [context / path for path in find(build).paths]
+    paths = [context / path for path in reads]
     dockerfile = None if build.dockerfile_inline else context / build.dockerfile
     submodules = _list_read(context, paths, dockerfile)
     if dockerfile:
         folder = pathlib.Path(os.path.realpath(dockerfile.parent))
-        submodules |= {one for one in _list_all(folder) if folder.is_relative_to(one)}
+        submodules |= {
+            one
+            for one in lookups.list_nearby_submodules(folder)
+            if folder.is_relative_to(one)
+        }
     for place in build.options.get("additional_contexts", {}).values():
         if os.path.isabs(place):
             other = pathlib.Path(os.path.realpath(place))
@@ -287,7 +292,7 @@ def _list_read(
 ) -> set[pathlib.Path]:
     """List the submodules that contain a context, or overlap with some of its paths."""
     submodules = set()
-    for folder in _list_all(context):
+    for folder in lookups.list_nearby_submodules(context):
         if context.is_relative_to(folder):
             submodules.add(folder)
         elif folder.is_relative_to(context) and any(
@@ -298,20 +303,3 @@ def _list_read(
             if name not in ignored or ignored.may_keep_some_of(name):
                 submodules.add(folder)
     return submodules
-
-
-def _list_all(path: pathlib.Path) -> Iterator[pathlib.Path]:
-    """List the submodules of the repositories that contain a path, including nested ones."""
-    for folder in (path, *path.parents):
-        yield from _list_declared(folder)
-
-
-def _list_declared(repository: pathlib.Path) -> Iterator[pathlib.Path]:
-    if not (repository / ".gitmodules").is_file():
-        return
-    output = lookups.git(repository, "ls-files", "-z", "--stage") or b""
-    for line in os.fsdecode(output).split("\0"):
-        if line.startswith(_SUBMODULE_MODE):
-            submodule = repository / line.partition("\t")[2]
-            yield submodule
-            yield from _list_declared(submodule)

@@ -14,7 +14,10 @@ PLAIN_UP = "up -s dev --yes --skip-preview"
 
 def make_context(folder, version="v1"):
     """Return the files of another build context."""
-    return {f"{folder}/Dockerfile": "FROM scratch\n", f"{folder}/version": version}
+    return {
+        f"{folder}/Dockerfile": "FROM scratch\nCOPY . /\n",
+        f"{folder}/version": version,
+    }
 
 
 def release(checkout, *versions, stack="dev"):

@@ -4,7 +4,7 @@ import os
 import pathlib
 import subprocess
 import urllib.parse
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
 
 from azure_swarm import compose, lookups, operate
 from azure_swarm.compose import build_reads, conversion, file_trees
@@ -16,7 +16,6 @@ _TOKEN = "SUBMODULES_TOKEN"
 _CREDENTIAL_HELPER = (
     f'!f() {{ echo username=x-access-token; echo "password=${_TOKEN}"; }}; f'
 )
-_SUBMODULE_MODE = "160000 "
 
 Reader = Callable[[file_trees.Tree], Iterable[conversion.Build]]
 """Reads a project's applications from a tree, and yields their builds."""
@@ -60,13 +59,13 @@ def fetch_needed(folder: pathlib.Path, read: Reader) -> None:
     top = lookups.git(folder, "rev-parse", "--show-toplevel") or bytes(folder)
     root = pathlib.Path(os.fsdecode(top).removesuffix("\n"))
     # A fetched submodule may have compose files, Dockerfiles and submodules of its own.
-    while missing := list(_list_missing(root)):
+    while missing := _list_missing(root):
         tree = _RecordingTree()
         built: set[pathlib.Path] = set()
         failure = None
         try:
             for build in read(tree):
-                built.update(build_reads.list_submodules(build))
+                built.update(_list_read(build))
         except (compose.ComposeError, operate.ToolError) as error:
             failure = error
 
@@ -91,16 +90,17 @@ def _try_all(
             terminal.log(f"Warning: {error}")
 
 
-def _list_missing(repository: pathlib.Path) -> Iterator[pathlib.Path]:
+def _list_missing(repository: pathlib.Path) -> list[pathlib.Path]:
     """List the submodules that are not checked out, also inside those that are."""
-    output = lookups.git(repository, "ls-files", "-z", "--stage") or b""
-    for line in os.fsdecode(output).split("\0"):
-        if line.startswith(_SUBMODULE_MODE):
-            submodule = repository / line.partition("\t")[2]
-            if (submodule / ".git").exists():
-                yield from _list_missing(submodule)
-            else:
-                yield submodule
+    submodules = lookups.list_submodules(repository)
+    return [one for one in submodules if not (one / ".git").exists()]
+
+
+def _list_read(build: conversion.Build) -> list[pathlib.Path]:
+    """List the submodules that a build may read, assuming that no base image has `ONBUILD`."""
+    reads = build_reads.find(build)
+    paths = reads.list_relevant(dict.fromkeys(reads.bases, False))
+    return build_reads.list_submodules(build, paths)
 
 
 def _fetch(root: pathlib.Path, submodule: pathlib.Path, *options: str) -> None:

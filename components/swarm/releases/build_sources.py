@@ -38,6 +38,8 @@ class BuildSources:
         self._reads = build_reads.find(self._build)
         has_triggers = model.image_volumes.has_triggers
         self._has_triggers = any(map(has_triggers.get, self._reads.bases))
+        # A mere doubt does not justify a refusal.
+        self._copied = {"."} if self._has_triggers else self._reads.paths
         self.hashed_paths: set[str] | None = None
         """The paths that decide whether the image is built again; None before version 3."""
         # The release record does not have our own images, so a new hash would restart them.
@@ -96,7 +98,7 @@ class BuildSources:
         ]
 
     def _is_read(self, name: str) -> bool:
-        return self._has_triggers or build_context.overlaps(name, self._reads.paths)
+        return build_context.overlaps(name, self._copied)
 
     def _may_create(self, name: str) -> bool:
         return self._has_triggers or build_outputs.may_create(self._reads, name)
@@ -131,7 +133,7 @@ class BuildSources:
 
         `former` is the result of `list_folders` for the image that the service runs now.
         """
-        for folder in build_reads.list_submodules(self._build):
+        for folder in build_reads.list_submodules(self._build, self._copied):
             if not (folder.is_dir() and any(folder.iterdir())):
                 raise inputs.ComponentError(self._explain_submodule(service, folder))
 

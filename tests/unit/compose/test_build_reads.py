@@ -161,6 +161,10 @@ def _git(folder, *arguments):
     subprocess.run(["git", *identity, *arguments], cwd=folder, check=True)
 
 
+def _list_submodules(build):
+    return build_reads.list_submodules(build, build_reads.find(build).paths)
+
+
 @pytest.fixture
 def clone(context):
     """A repository with two submodules that are not checked out."""
@@ -191,7 +195,7 @@ def test_a_build_reads_the_submodules_that_it_copies(
 ):
     (clone / ".dockerignore").write_text(ignored)
 
-    found = build_reads.list_submodules(_build(clone, f"FROM nginx\nCOPY {source} /"))
+    found = _list_submodules(_build(clone, f"FROM nginx\nCOPY {source} /"))
 
     assert found == [clone / name for name in submodules]
 
@@ -203,4 +207,4 @@ def test_a_build_reads_the_submodules_that_it_copies(
 def test_a_context_or_a_dockerfile_may_be_in_a_submodule(clone, folder, dockerfile):
     build = conversion.Build(clone / folder, dockerfile, {}, "")
 
-    assert build_reads.list_submodules(build) == [clone / "manual"]
+    assert _list_submodules(build) == [clone / "manual"]
