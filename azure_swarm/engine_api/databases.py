@@ -145,7 +145,12 @@ def is_server(spec: ApiObject) -> bool:
     is_known = is_labelled or "image" in signs or (len(signs) > 1 and may_listen)
     # A service that always restarts is no job, so its script probably wraps the server.
     is_wrapped = not service.may_end and (is_labelled or "directory" in signs)
-    return is_known and (is_wrapped or bool(_SERVER_COMMAND.search(service.command)))
+    return is_known and (is_wrapped or starts_server(service.command))
+
+
+def starts_server(command: str) -> bool:
+    """True if a command of a database's image starts its server. An empty command does."""
+    return bool(_SERVER_COMMAND.search(command))
 
 
 def _list_written(service: Service) -> list[str]:

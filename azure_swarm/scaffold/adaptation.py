@@ -44,14 +44,13 @@ def _choose_kind(
 ) -> Kind | None:
     """Add the entries of a tool or a doubtful service, and return its kind if that is known."""
     service = project.services[name]
-    is_needed = any(name in needs for needs in project.dependencies.values())
     restarts = service.get("restart", "no") != "no"
-    if kinds.is_tool(service) and not is_needed and not restarts:
+    if kinds.is_tool(service) and not kinds.is_needed(project, name) and not restarts:
         adaptation.entries += _disable(project, name)
         return Kind.DEVELOPMENT
-    suggestion = kinds.suggest(project, name)
-    if suggestion is None:
+    if not kinds.is_doubtful(project, name):
         return None
+    suggestion = kinds.suggest(project, name)
     question = f"Is '{name}' a server, a job that exits, or only for development?"
     answer = choices.select(ask, question, list(Kind), suggestion)
     entries = {
@@ -62,9 +61,11 @@ def _choose_kind(
     if answer:
         adaptation.entries += entries[answer]
     else:
-        adaptation.entries += override.deactivate(entries[suggestion])
+        if suggestion:
+            adaptation.entries += override.deactivate(entries[suggestion])
+        hint = choices.describe_suggestion(suggestion)
         adaptation.open_choices.append(
-            f"{question} Suggested: {suggestion}. Without an answer, it is deployed as written."
+            f"{question} {hint} Without an answer, it is deployed as written."
         )
     return answer
 

@@ -49,6 +49,11 @@ def select(
     return None
 
 
+def describe_suggestion(suggestion: str | None) -> str:
+    """Return the sentence that follows an unanswered question."""
+    return f"Suggested: {suggestion}." if suggestion else "There is no safe suggestion."
+
+
 def _read(ask: Ask, question: str, form: str, default: str | None) -> str | None:
     """Return the typed line or the default. Without a default, Enter repeats the question."""
     hint = f" [{default}]" if default else ""
@@ -65,18 +70,18 @@ def confirm(ask: Ask, question: str, safe: bool) -> bool:
 
 
 def select_folders(
-    ask: Ask, question: str, root: pathlib.Path, suggestion: str | None
+    ask: Ask, question: str, root: pathlib.Path, candidates: Sequence[pathlib.Path]
 ) -> list[pathlib.Path] | None:
-    """Ask until the answer lists folders inside `root`. Enter accepts the suggestion."""
+    """Ask until the answer lists folders inside `root`. Enter is no answer."""
 
     def accept(folder: pathlib.Path) -> bool:
         if root not in folder.parents or os.path.isfile(folder):
             print(f"{folder} is not a folder inside {root}.", file=sys.stderr)
             return False
-        is_known = os.path.isdir(folder) or answer == suggestion
+        is_known = os.path.isdir(folder) or folder in candidates
         return is_known or confirm(ask, f"{folder} does not exist yet. Use it?", False)
 
-    while answer := _read(ask, question, "paths with commas, or none", suggestion):
+    while answer := _read(ask, question, "paths with commas, or none", None):
         names = [] if answer.lower() == "none" else answer.split(",")
         paths = [os.path.normpath(root / name.strip()) for name in names]
         folders = list(map(pathlib.Path, paths))

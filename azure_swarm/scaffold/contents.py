@@ -105,7 +105,7 @@ class Survey:
         return answer or suggestion
 
     def _leave_open(self, path: pathlib.Path, question: str, hint: str | None) -> None:
-        ending = f"Suggested: {hint}." if hint else "There is no safe suggestion."
+        ending = choices.describe_suggestion(hint)
         earlier = self.questions.get(path, "")
         self.questions[path] = f"{earlier} {question} {ending}".strip()
         if not hint:
@@ -121,15 +121,17 @@ class Survey:
         found = sorted(_find_candidates(code, known) - self.contents.keys())
         names = local_folders.join_names(found, code)
         is_clear = all(map(_seems_data, found) if found else map(_seems_code, writers))
-        suggestion = (names or "none") if is_clear else None
-        if found and not is_clear:
-            question += f" Candidates: {names}."
+        candidates = f" Candidates: {names}." if found else ""
 
-        answer = choices.select_folders(self._ask, question, code, suggestion)
+        # Other folders may hold data too, so the question has no default.
+        answer = choices.select_folders(self._ask, question + candidates, code, found)
         folders = found if answer is None and is_clear else answer or []
         self.contents |= {path: Content.DATA for path in folders if path not in known}
         if answer is None and (found or code in self.questions):
-            self._leave_open(code, question, suggestion)
+            if is_clear:
+                self._leave_open(code, question, names or "none")
+            else:
+                self._leave_open(code, question + candidates, None)
         if answer is None:
             self.warnings.append(
                 f"Each release deletes the files that services write {place}. If a folder there "

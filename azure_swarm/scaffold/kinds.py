@@ -6,7 +6,7 @@ from typing import Any
 
 from azure_swarm import compose
 from azure_swarm.compose import dockerfiles
-from azure_swarm.engine_api import names, roles
+from azure_swarm.engine_api import databases, names, roles
 from azure_swarm.scaffold import images
 
 TOOL = re.compile(
@@ -16,10 +16,6 @@ TOOL = re.compile(
 )
 _DEVELOPMENT_NAME = re.compile(
     r"(^|[_-])(tests?|e2e|selenium|seed(s|er)?|storybook|composer|npm|artisan)($|[_-])"
-)
-# The default command of these images is a shell or an interpreter, which exits at once.
-_BARE_IMAGE = re.compile(
-    r"(.*/)?(node|python|ruby|golang|debian|ubuntu|alpine|busybox)([:@].*)?"
 )
 
 
@@ -38,35 +34,70 @@ def is_tool(service: dict[str, Any]) -> bool:
     return not is_wanted and bool(TOOL.fullmatch(repository.rpartition("/")[2]))
 
 
-def suggest(project: compose.Project, name: str) -> Kind | None:
-    """Return the suggested kind of a service, or None if there is no reason to ask."""
+def is_doubtful(project: compose.Project, name: str) -> bool:
+    """True if a service may exit or be a tool. Its name can cause a doubt, but not end one."""
     service = project.services[name]
     if is_tool(service):
-        return Kind.DEVELOPMENT
+        return True
     command = get_command(service)
     signs = [
         service.get("restart") in ("always", "unless-stopped"),
         service.get("deploy", {}).keys() & {"mode", "replicas", "restart_policy"},
         name in project.list_awaited("service_healthy"),
         service.get("ports") and "build" in service,
-        roles.is_background(name, command),
-        roles.is_web_command(command),
+        _is_server_command(command),
     ]
     if any(signs) or len(project.services) == 1:
-        return None
+        return False
+    if _guess_from_names(project, name):
+        return True
 
     build = dockerfiles.find_build(project, name)
     stage = images.read_stage(project, name)
-    is_bare = _BARE_IMAGE.fullmatch(stage.base) and not service.get("ports")
-    is_idle = is_bare and not command and not stage.command
-    is_job = roles.is_setup(name, command)
-    if any(name in needs for needs in project.dependencies.values()):
-        return Kind.JOB if is_job or is_idle else None
-    if is_job or roles.is_migration(stage.base, command):
-        return Kind.JOB
-    if is_idle or _DEVELOPMENT_NAME.search(name) or TOOL.fullmatch(name):
+    if service.get("ports") or _runs_database(stage.base, command or stage.command):
+        return False
+    if service.get("restart"):
+        return bool(build and command) and not is_needed(project, name)
+    if command:
+        return True
+    if is_needed(project, name):
+        return bool(build) and not stage.command
+    return not _is_server_command(stage.command)
+
+
+def suggest(project: compose.Project, name: str) -> Kind | None:
+    """Return the likely kind of a doubtful service, or None if nothing points to a kind."""
+    service = project.services[name]
+    if is_tool(service):
         return Kind.DEVELOPMENT
-    return Kind.SERVER if command and (build or is_bare) else None
+    command = get_command(service) or images.read_stage(project, name).command
+    runs_own_code = command and dockerfiles.find_build(project, name)
+    return _guess_from_names(project, name) or (Kind.SERVER if runs_own_code else None)
+
+
+def is_needed(project: compose.Project, name: str) -> bool:
+    """True if another service depends on a service."""
+    return any(name in needs for needs in project.dependencies.values())
+
+
+def _guess_from_names(project: compose.Project, name: str) -> Kind | None:
+    command = get_command(project.services[name])
+    if roles.is_setup(name, command):
+        return Kind.JOB
+    if is_needed(project, name):
+        return None
+    if roles.is_migration(images.read_stage(project, name).base, command):
+        return Kind.JOB
+    is_for_development = _DEVELOPMENT_NAME.search(name) or TOOL.fullmatch(name)
+    return Kind.DEVELOPMENT if is_for_development else None
+
+
+def _is_server_command(command: str) -> bool:
+    return roles.is_background("", command) or roles.is_web_command(command)
+
+
+def _runs_database(image: str, command: str) -> bool:
+    return databases.is_database_image(image) and databases.starts_server(command)
 
 
 def get_command(service: dict[str, Any]) -> str:

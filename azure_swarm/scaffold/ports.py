@@ -9,6 +9,7 @@ from azure_swarm.engine_api import Service, databases, names, roles
 from azure_swarm.scaffold import choices, kinds, override
 
 _STANDARD = (80, 443)
+_NO_WEBSITE = "the service does not look like a website"
 # If a service publishes several ports, the first of these is its website.
 _PREFERRED_TARGETS = (80, 8080, 8000, 3000, 5000, 443)
 _PROXY = re.compile(
@@ -51,10 +52,22 @@ def choose_public(
     for key in plausible:
         port = by_service[key]
         is_clear = others == [key] and (plausible == [key] or _WEB_NAME.search(key))
-        question = f"Open port {port.published} of '{key}' to the internet?"
-        if is_clear or choices.confirm(ask, question, False):
+        if is_clear or _confirm(port, ask):
             public.append(port)
-    return public
+    if public:
+        return public
+
+    # Names and local addresses are only signs, so they do not decide that nothing opens.
+    remaining: dict[str, compose.PublishedPort] = {}
+    for port in sorted(model.published, key=_rank):
+        if port.service not in plausible and not _rule_out(model, port, stand_ins):
+            remaining.setdefault(port.service, port)
+    return next(([port] for port in remaining.values() if _confirm(port, ask)), [])
+
+
+def _confirm(port: compose.PublishedPort, ask: choices.Ask) -> bool:
+    question = f"Open port {port.published} of '{port.service}' to the internet?"
+    return choices.confirm(ask, question, False)
 
 
 def _rank(port: compose.PublishedPort) -> int:
@@ -134,20 +147,29 @@ def list_closed(
 def _explain(
     model: compose.StackSpec, port: compose.PublishedPort, stand_ins: Mapping[str, str]
 ) -> str:
-    """Return why a port cannot be the entry point, or an empty string if it can."""
+    """Return why a port does not seem to be the entry point, or an empty string if it may."""
+    if port.is_local:
+        return f"the file binds it to {port.host_ip}"
+    if reason := _rule_out(model, port, stand_ins):
+        return reason
+    if not roles.may_serve_web(model.services[port.service]):
+        return _NO_WEBSITE
+    if _is_called(model, port.service, _INTERNAL):
+        return "it looks like an internal service"
+    return ""
+
+
+def _rule_out(
+    model: compose.StackSpec, port: compose.PublishedPort, stand_ins: Mapping[str, str]
+) -> str:
+    """Return why `init` never opens a port, or an empty string if it may ask."""
     spec = model.services[port.service]
     for variable, value in stand_ins.items():
         if value == str(port.published):
             return f"its number is the variable {variable}"
-    if port.is_local:
-        return f"the file binds it to {port.host_ip}"
     if port.protocol == "sctp":
         return "Azure does not forward SCTP"
     kind = databases.find_kind(spec, port.published, port.target)
     if use := kind or roles.find_other_use(port.target):
         return f"it looks like {use}"
-    if databases.is_database(spec) or not roles.may_serve_web(spec):
-        return "the service does not look like a website"
-    if _is_called(model, port.service, _INTERNAL):
-        return "it looks like an internal service"
-    return ""
+    return _NO_WEBSITE if databases.is_database(spec) or Service(spec).is_job else ""

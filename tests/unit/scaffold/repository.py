@@ -12,7 +12,12 @@ COPIES_ALL = "FROM python:3\nWORKDIR /app\nCOPY . .\nCMD main.py\n"
 
 
 def press_enter(prompt):
-    """Accept every suggestion, and fail at a question without a suggestion."""
+    """Accept every suggestion, and type the candidates for data, or that a service is a server."""
+    if prompt.startswith("Which folders"):
+        found = re.search(r"Candidates: (.*)\.\n", prompt)
+        return found[1] if found else "none"
+    if prompt.endswith("server/job/development:"):
+        return "server"
     assert prompt.endswith("]:"), prompt
     return ""
 

@@ -38,7 +38,6 @@ SECTIONS = {"volumes": {"uploads": None}, "networks": {"edge": {"external": True
         ("sql", {"image": "adminer", "restart": "always"}),
         ("topics", {"image": "provectuslabs/kafka-ui"}),
         ("composer", {"image": "composer"}),
-        ("assets", {"image": "node:22"}),
         ("test-db", {"image": "postgres", "ports": ["5433:5432"]}),
         ("e2e", {"build": "."}),
         ("seed", {"image": "x"}),
@@ -218,8 +217,9 @@ def test_an_image_that_only_fills_a_volume_becomes_a_job_with_a_warning(repo):
     repo.write({"Dockerfile": "FROM node:22\nCOPY . /app"})
     assets = {"build": ".", "volumes": ["site:/app/dist"]}
     proxy = {"image": "nginx", "volumes": ["site:/www:ro"], "depends_on": ["assets"]}
+    written = {"assets": assets, "proxy": proxy}
 
-    services = repo.adapt({"assets": assets, "proxy": proxy}, volumes={"site": None})
+    services = repo.adapt(written, answer("job", "server"), volumes={"site": None})
 
     assert services["assets"].is_job
     assert "later releases serve the first version" in repo.draft.changes.warnings[0]

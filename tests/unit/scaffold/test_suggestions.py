@@ -91,7 +91,7 @@ def test_a_volume_that_replaces_local_files_gets_a_warning(repo, ignored):
     web = {"image": "nginx", "volumes": ["./site:/www", "./empty:/empty"]}
     db = {"image": "postgres:17", "volumes": ["./pg:/var/lib/postgresql/data"]}
 
-    repo.adapt({"web": web, "db": db}, answer("data"))
+    repo.adapt({"web": web, "db": db}, answer("server", "data"))
 
     (warning,) = repo.draft.changes.warnings
     assert "have files: site." in warning
