@@ -45,6 +45,8 @@ _HOST = re.compile(
     r"\s(?P<before_port>[\w.-]+):\d"
 )
 
+SHARED_MEMORY = "/dev/shm"
+
 # The parts of a Go template, and the fields that a swarm fills in.
 _ACTION = re.compile(r"\{\{(.*?)\}\}", re.DOTALL)
 _STRING = re.compile(r'"(?:[^"\\]|\\.)*"|`[^`]*`|/\*.*?\*/', re.DOTALL)
@@ -320,7 +322,9 @@ def find_hindrances(project: model.Project) -> Refusals:
         if test and test[0] not in ("CMD", "CMD-SHELL", "NONE"):
             text = "a list must begin with CMD, CMD-SHELL or NONE"
             yield (*path, "healthcheck", "test"), text
-        if test and (own := _find_own_name(name, service, " ".join(test))):
+        command = " ".join(test or ())
+        for start, end in list_own_calls(name, service, command)[:1]:
+            own = command[start:end]
             text = (
                 f"the name {own} resolves only to tasks that are healthy; use localhost"
             )
@@ -354,9 +358,18 @@ def find_hindrances(project: model.Project) -> Refusals:
                 yield (*path, "ulimits", key), "soft must not be more than hard"
 
 
-def _find_own_name(name: str, service: dict[str, Any], command: str) -> str | None:
-    """Return a name of the service that a command uses as a host and asks the swarm for."""
-    names = {name}
+def needs_shared_memory(service: dict[str, Any]) -> bool:
+    """True if a service has `shm_size`, but no mount that replaces this ignored key."""
+    mounts = [*service.get("volumes", ()), *service.get("tmpfs", ())]
+    targets = [mount.get("target", "").rstrip("/") for mount in mounts]
+    return "shm_size" in service and SHARED_MEMORY not in targets
+
+
+def list_own_calls(
+    name: str, service: dict[str, Any], command: str
+) -> list[tuple[int, int]]:
+    """List the start and end of each host in a command that the swarm resolves to the service."""
+    names = {name, str(service.get("container_name", name))}
     for attachment in service.get("networks", {}).values():
         names.update((attachment or {}).get("aliases", []))
     # These are in the container's /etc/hosts.
@@ -364,8 +377,8 @@ def _find_own_name(name: str, service: dict[str, Any], command: str) -> str | No
     for entry in service.get("extra_hosts", []):
         names.discard(entry.partition(":")[0])
 
-    for match in _HOST.finditer(command):
-        host = match["after_prefix"] or match["before_port"]
-        if host in names:
-            return host
-    return None
+    hosts = [
+        match.span("after_prefix" if match["after_prefix"] else "before_port")
+        for match in _HOST.finditer(command)
+    ]
+    return [(start, end) for start, end in hosts if command[start:end] in names]

@@ -16,6 +16,7 @@ from typing import Any
 from azure_swarm.compose import (
     characters,
     documents,
+    engine_rules,
     env_files,
     env_sources,
     errors,
@@ -260,8 +261,14 @@ class _Loader:
         active = {"", *project.services}
         for notice in self._notices:
             # Files also have services that are inactive, or that nobody extends.
-            is_used = self._users[notice.file, notice.service] & active
-            if is_used and not overrides.is_replaced(notice, files):
+            users = self._users[notice.file, notice.service] & active
+            if notice.key == "shm_size":
+                users = {
+                    name
+                    for name in users
+                    if engine_rules.needs_shared_memory(project.services.get(name, {}))
+                }
+            if users and not overrides.is_replaced(notice, files):
                 project.add(notice)
         normalization.normalize(project)
         overrides.warn_of_lost_data(project, self._removals)

@@ -29,6 +29,7 @@ from azure_swarm.compose import (
     local_folders,
     model,
     sections,
+    short_syntax,
 )
 from azure_swarm.engine_api import ApiObject, mounts
 
@@ -77,10 +78,12 @@ def attach(
         volumes = []
         specs = deployed(f"{project.stack}_{name}")
         for index, volume in enumerate(service.get("volumes", [])):
+            path = ("services", name, "volumes", index)
+            if short_syntax.mounts_windows_path(volume):
+                _report_windows_path(project, path, volume["source"], specs)
             if not isinstance(volume.get("source"), model.LocalPath):
                 volumes.append(volume)
                 continue
-            path = ("services", name, "volumes", index)
             try:
                 volumes += _replace_mount(project, path, service, volume, data, specs)
             except errors.Refusal as refusal:
@@ -98,6 +101,23 @@ def attach(
                 "since the folder is on the nodes and not beside this file."
             )
             raise project.refuse(("volumes", key, "driver_opts", "device"), text)
+
+
+def _report_windows_path(
+    project: model.Project,
+    path: errors.Path,
+    source: str,
+    deployed: Sequence[ApiObject],
+) -> None:
+    """Refuse a new mount of a Windows path, and warn of a deployed mount."""
+    reason = (
+        f"must not mount the Windows path {source}, since the hosts run Linux. Use a named "
+        "volume for data, or a path beside this file for code or configuration"
+    )
+    existing = [mount for spec in deployed for mount in mounts.index(spec).values()]
+    if all(mount.get("Source") != source for mount in existing):
+        raise project.refuse(path, f"{reason}.")
+    project.warn(path, reason)
 
 
 def _replace_mount(

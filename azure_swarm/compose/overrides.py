@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from azure_swarm.compose import data_folders, documents, errors, model
-from azure_swarm.engine_api import homes
+from azure_swarm.engine_api import homes, postgres
 
 
 @dataclasses.dataclass(frozen=True)
@@ -96,6 +96,9 @@ def is_removed(project: model.Project, name: str, target: str) -> bool:
     mounted = [
         posixpath.normpath(kept.get("target", "")) for kept in service["volumes"]
     ]
+    if target == postgres.OLD_DEFAULT and postgres.HOME in mounted:
+        # PostgreSQL 18 needs its volume there.
+        return False
     spec = {"Labels": service.get("deploy", {}).get("labels", {})}
     return target not in mounted and not homes.is_ephemeral(spec, target)
 

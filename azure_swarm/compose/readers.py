@@ -50,6 +50,8 @@ class Key:
     """Other reasons, by a value's text before its colon. `{}` is the text after it."""
     is_harmless: bool = False
     """Ignoring the key causes neither downtime, data loss, exposure nor a failed deployment."""
+    is_kept: bool = False
+    """The project has the value of this ignored key, so that `init` can replace the key."""
     refused: str = ""
     """What to do instead of using the key. Ignoring it would change the service."""
     stack: str = ""
@@ -102,7 +104,7 @@ class Table:
                     raise errors.Refusal(f"is not a key of {self.what}{hint}", (name,))
             elif key.refused:
                 raise errors.Refusal(f"is refused: {key.refused}.", (name,))
-            elif key.ignored:
+            elif key.ignored and not key.is_kept:
                 continue
             # A key without a value counts as absent, unless it is required or a command.
             elif item is not None or key.read is command or name in self.required:

@@ -314,6 +314,8 @@ SERVICE = Table(
         **_keys(_ULIMITS, "ulimits"),
         **_keys(Listed(_MOUNT), "volumes"),
         **_keys(readers.entries, "security_opt", engine=25),
+        # `aliases` warns if the name does not resolve.
+        **_keys(readers.anything, "container_name"),
         # The stack dialect ignores these.
         **_keys(_BUILD, "build", stack="docker stack deploy does not build images"),
         **_keys(
@@ -330,7 +332,7 @@ SERVICE = Table(
         ),
         # Both dialects ignore these.
         # `aliases` turns the notice into a warning if a service uses the name.
-        **_harmless(_OTHER_NAME, "container_name links"),
+        **_harmless(_OTHER_NAME, "links"),
         **_harmless("services on one network reach each other on every port", "expose"),
         **_ignored(f"{_NO_SETTING}; add what it needs with cap_add", "privileged"),
         **_ignored(_NO_SETTING, "devices"),
@@ -342,7 +344,9 @@ SERVICE = Table(
                 "none": _NO_NETWORK,
             },
         ),
-        **_ignored("use a tmpfs volume at /dev/shm with a size", "shm_size"),
+        "shm_size": Key(
+            ignored="use a tmpfs volume at /dev/shm with a size", is_kept=True
+        ),
         **_ignored(
             _NO_SETTING,
             "cgroup_parent cgroupns_mode domainname external_links ipc mac_address pid",

@@ -218,8 +218,7 @@ def _resolve_paths(
             raise errors.Refusal(text, ("volumes", index))
         # An absolute path is on the swarm's hosts, so it may be anywhere, and a Windows
         # path stays as it is.
-        has_drive = path[1:3] in (":\\", ":/")
-        if has_drive or path.startswith(("/", "\\\\")):
+        if path.startswith("/") or short_syntax.mounts_windows_path(volume):
             continue
         _, marker, rest = path.partition(interpolation.PROJECT_FOLDER)
         base, path = (source.root, f".{rest}") if marker else (source.directory, path)

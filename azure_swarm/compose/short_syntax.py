@@ -188,6 +188,13 @@ def read_volume(text: str) -> dict[str, Any]:
     return volume
 
 
+def mounts_windows_path(volume: dict[str, Any]) -> bool:
+    """True for a bind mount from a drive or a network share of Windows."""
+    source = volume.get("source", "")
+    is_windows = source[1:3] in (":\\", ":/") or source.startswith("\\\\")
+    return volume.get("type") == "bind" and is_windows and not source.startswith("/")
+
+
 def shorten_image(image: str) -> str:
     """Return an image reference as the client sends it. Refuse any other text.
 

@@ -12,7 +12,7 @@ from typing import ClassVar
 from azure_swarm.engine_api import ApiObject, Service, mounts
 
 HOME = "/var/lib/postgresql"
-_OLD_DEFAULT = f"{HOME}/data"
+OLD_DEFAULT = f"{HOME}/data"
 _USUAL_DIRECTORY = re.compile(rf"{HOME}(/data|/\d+/docker)?")
 
 
@@ -37,7 +37,7 @@ class Server:
         # The default of version 18 and later.
         is_versioned = self.directory == f"{HOME}/{self.major}/docker"
         folders = [self.directory]
-        if is_versioned or self.directory == _OLD_DEFAULT:
+        if is_versioned or self.directory == OLD_DEFAULT:
             folders += sorted(filter(_USUAL_DIRECTORY.fullmatch, versions))
         for folder in folders:
             if folder in versions:
@@ -46,9 +46,9 @@ class Server:
                     "Keep the major version and the mount that belong to those files, or "
                     "move the data with a dump, as docs/postgresql.md describes"
                 )
-        if is_versioned and _OLD_DEFAULT in mounts.index(spec):
+        if is_versioned and OLD_DEFAULT in mounts.index(spec):
             return (
-                f"does not start with a mount at {_OLD_DEFAULT}. "
+                f"does not start with a mount at {OLD_DEFAULT}. "
                 f"Mount the volume at {HOME} instead"
             )
         return ""

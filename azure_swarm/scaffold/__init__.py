@@ -7,6 +7,7 @@ compose_files  finds the compose files, and chooses those to deploy
 choices        chooses the name and the region, and asks questions
 draft          tries the application with its override file before anything is written
 adaptation     decides the override file's entries, with `kinds`, `mounts` and `images`
+fixes          derives the fixes that need no answer
 local_mounts   lists the mounts of local paths
 contents       proves or asks whether they hold code, configuration or data
 removals       finds the mounts that an existing override file should not remove

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from azure_swarm import compose
 from azure_swarm.compose import aliases, model
-from azure_swarm.scaffold import choices, kinds, mounts, override
+from azure_swarm.scaffold import choices, fixes, kinds, mounts, override
 from azure_swarm.scaffold.kinds import Kind
 from azure_swarm.scaffold.override import Entry
 
@@ -15,7 +15,7 @@ _HOST_VARIABLE = re.compile("(?i)HOST|SERVER|ADDR|SMTP")
 _JOB = "replicated-job"
 
 
-def plan(project: compose.Project, ask: choices.Ask) -> override.Adaptation:
+def plan(project: compose.Project, ask: choices.Ask, is_new: bool) -> override.Adaptation:
     """Return the entries that a loaded project needs. An adapted project needs none."""
     adaptation = override.Adaptation()
     # A team that has only tools wants to deploy them.
@@ -31,7 +31,8 @@ def plan(project: compose.Project, ask: choices.Ask) -> override.Adaptation:
     }
     for name in disabled:
         adaptation.warnings += _list_callers(remaining, name)
-    mounts.adapt(remaining, ask, adaptation)
+    mounts.adapt(remaining, ask, adaptation, is_new)
+    adaptation.entries += fixes.list_entries(remaining)
     adaptation.entries += _add_aliases(remaining)
     return adaptation
 

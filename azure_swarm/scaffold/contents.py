@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 
+from azure_swarm import operate
 from azure_swarm.compose import local_files, local_folders
 from azure_swarm.engine_api import homes
 from azure_swarm.scaffold import choices, ignores, images, local_mounts
@@ -68,6 +69,8 @@ class Survey:
         """Return the content of a path if it needs no answer."""
         if mount.is_proven_code:
             return Content.CODE
+        if mount.is_file and mount.ignored_certificates:
+            return Content.CONFIGURATION
         if mount.is_writable:
             return Content.DATA if mount.is_empty_in_clone else None
 
@@ -92,14 +95,12 @@ class Survey:
             f"Service '{mount.service}' mounts '{mount.title}' at {mount.target}. "
             "Is that code, configuration or data?"
         )
+        if mount.is_file:
+            question += " A file that the service writes to is data."
         suggestion = _suggest_content(mount)
         answer = choices.select(self._ask, question, list(Content), suggestion)
-        if answer is Content.DATA and os.path.isfile(mount.path):
-            self.questions[mount.path] = (
-                f"A volume cannot replace the single file '{mount.title}'. To keep data in it, "
-                "let the application store it in a folder, and mount a named volume there."
-            )
-            return None
+        if answer is Content.DATA and mount.is_file:
+            raise operate.ToolError(_explain_written_file(mount))
         if answer is None:
             self._leave_open(mount.path, question, suggestion)
         return answer or suggestion
@@ -139,11 +140,29 @@ class Survey:
             )
 
 
+def _explain_written_file(mount: Mount) -> str:
+    volume = f"{mount.service}-files"
+    file = f"/{volume}/{mount.path.name}"
+    return (
+        f"Service '{mount.service}' cannot write to '{mount.title}', because the hosts get a "
+        "read-only copy, and a volume cannot replace a single file. In the compose file, "
+        f"replace that mount with '{volume}:/{volume}', and declare '{volume}' under the "
+        f"top-level volumes. Then configure the application to use {file}, or add these lines "
+        "to its Dockerfile:\n"
+        f"  RUN mkdir -p /{volume} && touch {file}\n"
+        f"  RUN ln -sf {file} {mount.target}\n"
+        f"The service's user must own /{volume} in the image. After the first deployment, "
+        "upload the file with 'azure-swarm cp'. If the service can work without changing the "
+        "file, add :ro to the mount instead."
+    )
+
+
 def _suggest_content(mount: Mount) -> Content | None:
     """Suggest an answer. In doubt there is none, because a wrong answer loses data or code."""
-    if _AMBIGUOUS_NAME.fullmatch(mount.target):
+    # Many applications store their settings or a generated key in their env file.
+    if _AMBIGUOUS_NAME.fullmatch(mount.target) or mount.is_env_file:
         return None
-    if os.path.isfile(mount.path):
+    if mount.is_file:
         return Content.CONFIGURATION if local_files.fits_configs(mount.path) else None
     if any(map(_DATA_NAME.fullmatch, (mount.title, mount.target))):
         return None if _has_code(mount.path) else Content.DATA

@@ -44,6 +44,7 @@ def create(
     settings: dict[str, Any],
     scratch: pathlib.Path,
     ask: choices.Ask,
+    is_new: bool = True,
 ) -> Draft:
     """Adapt an application. If its paths leave its folder, add the setting for that."""
 
@@ -57,7 +58,7 @@ def create(
         return read()
 
     project = allow_outside(lambda: trial.load(name, files, settings))
-    changes = adaptation.plan(project, ask)
+    changes = adaptation.plan(project, ask, is_new)
     merged = [*files, scratch / override.FILE]
 
     def read_adapted() -> trial.Application:

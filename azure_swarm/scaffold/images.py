@@ -61,12 +61,12 @@ def add_copies(
     folders = [*copies.values(), build.context] if build else list(copies.values())
     context = pathlib.Path(os.path.commonpath(folders))
     if build is None:
-        text = f"FROM {_get_written(project, name, 'image')}"
+        text = f"FROM {get_written(project, name, 'image')}"
         yield Entry(("services", name, "image"), None, tag=override.RESET)
     else:
         text = override.escape(_move_dockerfile(build, context))
         if build.target:
-            text += f"\nFROM {_get_written(project, name, 'build', 'target')}"
+            text += f"\nFROM {get_written(project, name, 'build', 'target')}"
         for key in sorted({"dockerfile", "target"} & service["build"].keys()):
             yield Entry((*path, key), None, tag=override.RESET)
     relative = os.path.relpath(context, project.directory)
@@ -83,7 +83,7 @@ def add_copies(
     yield Entry((*path, "dockerfile_inline"), "\n".join(lines))
 
 
-def _get_written(project: compose.Project, name: str, *keys: str) -> object:
+def get_written(project: compose.Project, name: str, *keys: str) -> object:
     """Return a service's value with its variables, which may differ between stacks."""
     for document in reversed(project.files):
         if written := document.get(("services", name, *keys)):
@@ -92,6 +92,8 @@ def _get_written(project: compose.Project, name: str, *keys: str) -> object:
     value: Any = project.services[name]
     for key in keys:
         value = value.get(key)
+    if isinstance(value, list):
+        return [override.escape(word) for word in value]
     return value
 
 

@@ -9,15 +9,16 @@ import re
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.compose import data_folders, dockerfiles, file_trees, model
+from azure_swarm.compose import data_folders, dockerfiles, file_trees, local_files, local_folders, model, short_syntax
 from azure_swarm.engine_api import databases
-from azure_swarm.scaffold import images
+from azure_swarm.scaffold import ignores, images
 
 PACKAGES = re.compile(r".*/(node_modules|vendor|\.?venv|site-packages|\.?bundle|gems)")
 """The folders that package managers fill during a build."""
 _HOME = re.compile(
     r"(?:^|'source': ')(?:~|\$\{?(?:HOME|APPDATA|USERPROFILE)\b\}?)([^:']*)"
 )
+_CERTIFICATE_SUFFIXES = (".cer", ".crt", ".key", ".pem")
 
 
 @dataclasses.dataclass
@@ -28,7 +29,7 @@ class Mount:
     service: str
     volume: dict[str, Any]
     path: pathlib.Path
-    """An absolute path, or one that starts with `~`."""
+    """An absolute path, one that starts with `~`, or a Windows path."""
 
     @property
     def target(self) -> str:
@@ -47,7 +48,7 @@ class Mount:
 
     @property
     def is_in_home(self) -> bool:
-        """True if the path is in the developer's home folder."""
+        """True if the path is in the developer's home folder, or on a Windows drive."""
         return not self.path.is_absolute()
 
     @functools.cached_property
@@ -56,6 +57,34 @@ class Mount:
         return not self.is_in_home and data_folders.is_for_data(
             self.volume, file_trees.Tree()
         )
+
+    @property
+    def is_file(self) -> bool:
+        """True for a file, including a file that this checkout does not have."""
+        return not (self.is_in_home or self.is_empty_in_clone or self.path.is_dir())
+
+    @property
+    def is_env_file(self) -> bool:
+        """True for a file with environment variables."""
+        return any(use.file == self.path for use in self.project.env_uses)
+
+    @functools.cached_property
+    def ignored_certificates(self) -> list[pathlib.Path]:
+        """The certificates and keys at this path that git ignores."""
+        if self.is_in_home or self.is_env_file or self.is_proven_code:
+            return []
+        if self.is_file:
+            files = [self.path]
+        elif local_files.fits_configs(self.path):
+            files = sorted(filter(os.path.isfile, local_folders.find_entries(self.path)))
+        else:
+            return []
+        folder = self.project.directory
+        return [
+            file
+            for file in filter(_is_certificate, files)
+            if ignores.ask_git(folder, "check-ignore", "--", str(file))
+        ]
 
     @property
     def is_in_image(self) -> bool:
@@ -93,7 +122,7 @@ class Mount:
 
 
 def list_mounts(project: compose.Project) -> list[Mount]:
-    """List the local mounts of all services, except missing files and installed packages."""
+    """List the local mounts of all services, except installed packages and most missing files."""
     mounts = []
     for name, service in project.services.items():
         for volume in service["volumes"]:
@@ -101,13 +130,26 @@ def list_mounts(project: compose.Project) -> list[Mount]:
                 mounts.append(Mount(project, name, volume, pathlib.Path(f"~{home[1]}")))
             elif isinstance(source := volume.get("source"), model.LocalPath):
                 mounts.append(Mount(project, name, volume, pathlib.Path(source)))
+            elif short_syntax.mounts_windows_path(volume):
+                mounts.append(Mount(project, name, volume, pathlib.Path(source)))
     return list(filter(_is_relevant, mounts))
 
 
 def _is_relevant(mount: Mount) -> bool:
     if mount.is_empty_in_clone:
         return not PACKAGES.fullmatch(mount.target)
-    return mount.is_in_home or os.path.exists(mount.path)
+    if mount.is_in_home or mount.is_env_file or os.path.exists(mount.path):
+        return True
+    return bool(mount.ignored_certificates)
+
+
+def _is_certificate(file: pathlib.Path) -> bool:
+    """True for a file in the PEM format, and for a missing file with such a name."""
+    try:
+        content = file.read_bytes()
+    except OSError:
+        return file.suffix in _CERTIFICATE_SUFFIXES
+    return re.search(rb"(?m)^-----BEGIN ", content) is not None
 
 
 def overlap(first: pathlib.Path, second: pathlib.Path) -> bool:

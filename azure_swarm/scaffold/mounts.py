@@ -4,6 +4,7 @@ The entries also store the answers: data is a volume, configuration is read-only
 target of code has the label `ephemeral`.
 """
 
+import itertools
 import os
 import pathlib
 import posixpath
@@ -19,10 +20,11 @@ from azure_swarm.compose import (
     local_folders,
     model,
 )
-from azure_swarm.engine_api import homes
+from azure_swarm.engine_api import homes, postgres
 from azure_swarm.scaffold import (
     choices,
     contents,
+    fixes,
     ignores,
     images,
     local_mounts,
@@ -32,9 +34,18 @@ from azure_swarm.scaffold.contents import Content
 from azure_swarm.scaffold.local_mounts import Mount
 from azure_swarm.scaffold.override import Entry
 
+# With the application's name and a number, the name of a secret stays within the swarm's limit.
+_LONGEST_SECRET_KEY = 18
+# For each folder of packages: the file that lists them, and the commands that install them.
+_INSTALLERS = {
+    "vendor": ("composer.json", r"composer\S* .*(install|update)"),
+    "node_modules": ("package.json", r"npm (ci|i)|yarn|pnpm|\bbun\b"),
+    ".venv": ("requirements.txt", r"pip3? |\buv |poetry|pipenv|conda"),
+}
+
 
 def adapt(
-    project: compose.Project, ask: choices.Ask, adaptation: override.Adaptation
+    project: compose.Project, ask: choices.Ask, adaptation: override.Adaptation, is_new: bool
 ) -> None:
     """Add the entries that remove, copy or replace the services' local mounts."""
     mounts = local_mounts.list_mounts(project)
@@ -42,7 +53,7 @@ def adapt(
     adaptation.warnings += survey.warnings
     adaptation.open_choices += survey.questions.values()
     # No other entry waits for the answer about a file.
-    open_files = set(filter(os.path.isfile, survey.questions))
+    open_files = {mount.path for mount in mounts if mount.is_file} & survey.questions.keys()
     undecided = survey.questions.keys() - open_files
     unknown = [path for path in undecided if survey.contents[path] is None]
 
@@ -58,16 +69,17 @@ def adapt(
         return any(local_mounts.overlap(path, other) for other in undecided)
 
     keys = _name_volumes(project, survey)
+    secrets: dict[pathlib.Path, str] = {}
     for name in project.services:
         own = [mount for mount in mounts if mount.service == name]
-        rewrite = _Rewrite(project, name, survey, keys)
+        rewrite = _Rewrite(project, name, survey, keys, secrets)
         blocked = list(filter(is_blocked, own))
         unchanged = open_files | {mount.path for mount in blocked}
         changed = [mount for mount in own if mount.path not in unchanged]
         affected = [*changed, *filter(survey.list_data_inside, blocked)]
         must_wait = any(is_pending(mount.path) for mount in affected)
         entries = adaptation.pending if must_wait else adaptation.entries
-        entries += rewrite.list_entries(changed, affected)
+        entries += rewrite.list_entries(changed, affected, is_new)
         adaptation.warnings += rewrite.warnings
         targets = [mount.target for mount in blocked]
         for mount in blocked:
@@ -78,6 +90,9 @@ def adapt(
     for folder, key in keys.items():
         entries = adaptation.pending if is_pending(folder) else adaptation.entries
         entries.append(Entry(("volumes", key), {}))
+    for file, key in secrets.items():
+        source = override.escape(local_mounts.show(project, file))
+        adaptation.entries.append(Entry(("secrets", key, "file"), source))
     data = survey.list_data()
     adaptation.data_folders += [folder for folder in data if not is_pending(folder)]
     filled = {folder for folder in data if not local_folders.is_empty(folder)}
@@ -111,13 +126,17 @@ class _Rewrite:
         name: str,
         survey: contents.Survey,
         keys: Mapping[pathlib.Path, str],
+        secrets: dict[pathlib.Path, str],
     ) -> None:
+        """`secrets` collects the keys of the files that become secrets, for all services."""
         self._project = project
         self._name = name
         self._service = project.services[name]
         self._build = dockerfiles.find_build(project, name)
         self._survey = survey
         self._keys = keys
+        self._secrets = secrets
+        self._secret_mounts: list[dict[str, str]] = []
         self._volumes = {
             posixpath.normpath(volume["target"]): volume
             for volume in self._service["volumes"]
@@ -132,7 +151,7 @@ class _Rewrite:
         self._reasons: list[str] = []
         self.warnings: list[str] = []
 
-    def list_entries(self, changed: list[Mount], outer: list[Mount]) -> Iterator[Entry]:
+    def list_entries(self, changed: list[Mount], outer: list[Mount], is_new: bool) -> Iterator[Entry]:
         """List the entries that replace mounts, and keep the data folders in `outer` mounts."""
         for mount in changed:
             self._replace(mount)
@@ -143,11 +162,13 @@ class _Rewrite:
         if self._code and self._build:
             self._remove_package_volumes()
         self._uncover_code()
+        if fixes.has_outdated_mount(self._project, self._name, is_new):
+            self._move_database()
 
         path = ("services", self._name)
-        if reason := " ".join(dict.fromkeys(self._reasons)):
-            lines = list(self._lines.values())
-            yield Entry((*path, "volumes"), lines, reason, override.REPLACE)
+        yield from self._list_volumes()
+        if self._secret_mounts:
+            yield Entry((*path, "secrets"), self._secret_mounts)
         if self._ephemeral:
             labels = self._service.get("deploy", {}).get("labels", {})
             targets = [labels.get(homes.EPHEMERAL_LABEL), *self._ephemeral]
@@ -163,6 +184,56 @@ class _Rewrite:
                 "Let it copy the code and install the dependencies. Then delete any 'build' in "
                 "the override file: it adds the files, but ignores later edits of the Dockerfile."
             )
+        else:
+            self.warnings += filter(None, map(self._check_packages, self._code))
+
+    def _list_volumes(self) -> Iterator[Entry]:
+        """List the entry of the service's mounts. If it only adds a mount, it replaces no list."""
+        tag = override.REPLACE if self._reasons else ""
+        lines = list(self._lines.values()) if tag else []
+        if shared_memory := fixes.find_shared_memory(self._project, self._name):
+            lines.append(shared_memory)
+            self._reasons.append("A tmpfs replaces shm_size, which a swarm ignores.")
+        if reason := " ".join(dict.fromkeys(self._reasons)):
+            yield Entry(("services", self._name, "volumes"), lines, reason, tag)
+
+    def _move_database(self) -> None:
+        written = self._lines.get(postgres.OLD_DEFAULT)
+        if isinstance(written, Mapping):
+            self._lines[postgres.OLD_DEFAULT] = {**written, "target": postgres.HOME}
+        elif postgres.OLD_DEFAULT in str(written):
+            source, _, mode = str(written).rpartition(postgres.OLD_DEFAULT)
+            self._lines[postgres.OLD_DEFAULT] = source + postgres.HOME + mode
+        else:
+            # The target is a variable.
+            return
+        self._reasons.append(
+            f"The volume is at {postgres.HOME}, because PostgreSQL 18 and newer do not start "
+            f"with a mount at {postgres.OLD_DEFAULT}."
+        )
+
+    def _check_packages(self, code: Mount) -> str:
+        """Return a warning if only the mounted folder of code seems to have its packages."""
+        command = " ".join(self._service.get("command") or ())
+        steps = f"{command}\n{dockerfiles.read_text(self._build) if self._build else ''}"
+        listed = {
+            code.path / folder: installer
+            for folder, (manifest, installer) in _INSTALLERS.items()
+            if (code.path / manifest).exists()
+        }
+        for folder, installer in listed.items():
+            # Beside another language's packages, those of Node.js are usually only tools.
+            if folder.name == "node_modules" and len(listed) > 1:
+                continue
+            is_needed = self._build or command or folder.is_dir()
+            is_cloned = folder.is_dir() and local_folders.list_cloned_files(folder)
+            if is_needed and not is_cloned and not re.search(installer, steps):
+                return (
+                    f"The image of '{self._name}' seems incomplete, because a clone does not have "
+                    f"{local_mounts.show(self._project, folder)}, and no build step installs those "
+                    "packages. Install them with a RUN step in its Dockerfile."
+                )
+        return ""
 
     def make_placeholder(self, targets: list[str]) -> Entry:
         """Return the rewritten mounts, with a tmpfs at each target that waits for an answer."""
@@ -183,9 +254,35 @@ class _Rewrite:
             self._code.append(mount)
             self._remove(mount.target, f"The image replaces the mount of '{path}'.")
             self._reasons.append("A release discards files written there.")
+        elif mount.ignored_certificates:
+            self._use_secrets(mount)
         elif mount.is_writable:
             self._lines[mount.target] = _make_read_only(self._lines[mount.target])
             self._reasons.append(f"The hosts get a read-only copy of '{path}'.")
+
+    def _use_secrets(self, mount: Mount) -> None:
+        """Replace a mount with secrets for its ignored certificates, and mounts of its other files."""
+        del self._lines[mount.target]
+        for file in mount.ignored_certificates:
+            target = override.escape(mount.locate(file))
+            key = self._name_secret(file)
+            self._secret_mounts.append({"source": key, "target": target})
+        others = set(local_folders.find_entries(mount.path)) - set(self._secrets)
+        for file in sorted(filter(os.path.isfile, others)):
+            if file.stat().st_size and not local_folders.is_placeholder(file):
+                source = local_mounts.show(self._project, file)
+                target = mount.locate(file)
+                self._lines.setdefault(target, override.escape(f"{source}:{target}:ro"))
+        names = local_folders.join_names(mount.ignored_certificates, self._project.directory)
+        self._reasons.append(f"Secrets replace the files that git ignores: {names}.")
+
+    def _name_secret(self, file: pathlib.Path) -> str:
+        words = re.findall(r"[A-Za-z0-9]+", file.name)
+        stem = "-".join(words)[:_LONGEST_SECRET_KEY].rstrip("-") or "certificate"
+        keys = itertools.chain([stem], (f"{stem}-{n}" for n in itertools.count(2)))
+        taken = {*self._project.secrets, *self._secrets.values()}
+        unused = next(key for key in keys if key not in taken)
+        return self._secrets.setdefault(file, unused)
 
     def _belongs_in_image(self, mount: Mount) -> bool:
         """True for a folder of code, and for configuration that configs cannot deliver."""

@@ -222,7 +222,7 @@ class _Writer:
             file for file in self._files if file != self._override or file.exists()
         ]
         self._draft = draft.create(
-            application, files, self._settings, self._scratch, self._ask
+            application, files, self._settings, self._scratch, self._ask, self._is_new
         )
         self.report.warnings += self._draft.changes.warnings
         self.report.open_choices = self._draft.changes.open_choices

@@ -11,7 +11,11 @@ from azure_swarm.scaffold import local_mounts
 
 def list_warnings(original: compose.Project, merged: compose.Project) -> Iterator[str]:
     """Compare a project without its override file and with it."""
+    secrets = {secret.get("file") for secret in merged.secrets.values()}
     for mount in local_mounts.list_mounts(original):
+        is_replaced = not secrets.isdisjoint(map(str, mount.ignored_certificates))
+        if is_replaced and (mount.is_file or not mount.is_writable):
+            continue
         is_reported = overrides.may_lose_data(merged, mount.service, mount.volume)
         if is_reported or not overrides.is_removed(merged, mount.service, mount.target):
             continue

@@ -129,13 +129,13 @@ def test_a_database_file_is_not_suggested_as_configuration(repo):
     assert repo.draft.changes.open_choices[0].endswith("There is no safe suggestion.")
 
 
-def test_data_in_a_large_file_stays_open_and_the_other_answers_are_stored(repo):
+def test_a_large_file_stays_open_and_the_other_answers_are_stored(repo):
     repo.write({"app.db": "x" * 2_000_000, "bills/.keep": ""})
     web = {"build": ".", "volumes": [".:/app", "./app.db:/app/app.db"]}
 
-    repo.plan({"web": web}, answer("data", "bills"), {})
+    repo.plan({"web": web}, answer(None, "bills"), {})
 
-    assert "cannot replace the single file" in repo.draft.changes.open_choices[0]
+    assert "'./app.db' at /app/app.db" in repo.draft.changes.open_choices[0]
     assert "\n      - bills:/app/bills" in repo.override
     with pytest.raises(compose.ComposeError, match=r"services\.web\.volumes"):
         repo.enable_suggestions()
