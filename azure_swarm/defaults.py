@@ -143,3 +143,13 @@ class Defaults:
     def keeps_hostnames(self) -> bool:
         """True if all tasks of a single-task service with a volume have the same hostname."""
         return self.version >= 3
+
+    @property
+    def resolves_container_names(self) -> bool:
+        """True if a service's `container_name` is an alias on its application's own networks."""
+        return self.version >= 3
+
+    @property
+    def unifies_project_name(self) -> bool:
+        """True if `COMPOSE_PROJECT_NAME` is the application's name everywhere, even in `.env`."""
+        return self.version >= 3

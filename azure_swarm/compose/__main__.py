@@ -223,7 +223,7 @@ def _convert_project(
     notices: list[model.Notice],
 ) -> conversion.StackSpec:
     """Check a loaded project against the options, and convert it."""
-    if options.variables and _read_defaults(options.variables).overrides_env_files:
+    if options.variables and project.options.rules.overrides_env_files:
         env_files.override(project, _read_setting(options.variables, "variables"))
     for notice in notices:
         project.add(notice)
@@ -250,7 +250,11 @@ def _make_options(
     given = {} if options.as_deployed else dict(os.environ)
     secrets = {}
     stored = env_sources.StoredFiles()
+    # Without a stack, the specs are those of Docker, and the check is that of a new project.
+    is_check = options.run is _check
+    rules = defaults.Defaults(defaults.LATEST if is_check else defaults.OLDEST)
     if options.variables:
+        rules = _read_defaults(options.variables)
         given |= _read_setting(options.variables, "variables")
         secrets = _read_setting(options.variables, "secrets")
         paths = _read_setting(options.variables, env_sources.SETTING)
@@ -268,6 +272,7 @@ def _make_options(
         profiles=frozenset(options.profile),
         secrets=secrets,
         stored=stored,
+        rules=rules,
     )
     return loading, notices
 

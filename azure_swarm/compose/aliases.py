@@ -1,4 +1,4 @@
-"""Finds the host names that resolve with Docker Compose, but not on a swarm.
+"""Handles the host names that resolve with Docker Compose, but not on a swarm.
 
 Docker Compose resolves a `container_name` and the alias in `links`. A swarm resolves only
 service names and network aliases.
@@ -13,11 +13,14 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from azure_swarm.compose import errors, model, secret_texts, sections
+from azure_swarm import defaults, wording
+from azure_swarm.compose import data_folders, errors, model, secret_texts, sections
+from azure_swarm.engine_api import Service, one_off_jobs
 
 # A whole word that is neither the scheme of a URL nor a part of a path.
 _HOST = re.compile(r"(?<![\w.-])(?<![^/]/)[\w.-]+(?![\w.-]|://)")
-_HOST_WITH_PORT = re.compile(r"(?<![\w.-])[\w.-]+(?=:\d)")
+_CONTAINER_NAME = re.compile(r"[a-zA-Z0-9][a-zA-Z0-9_.-]*")
+_ADD_ALIAS = "add it to the aliases under the service's networks"
 # Users and databases are often named after the application, as is its container.
 _NOT_A_HOST = re.compile(r"(USER|USERNAME|PASSWORD|DATABASE|DB_NAME|POSTGRES_DB)$")
 # A folder with more entries has source code or data, and not configuration.
@@ -25,15 +28,102 @@ _MOST_ENTRIES = 100
 _DOCKER_HOST = "host.docker.internal"
 
 
-def list_missing(project: model.Project) -> dict[str, list[str]]:
-    """Map services to the names that they need as network aliases.
+def exempt_jobs(project: model.Project, deployed: data_folders.Deployed) -> None:
+    """Remove the container name of a deployed one-off job that a new alias would run again."""
+    if not project.options.rules.resolves_container_names:
+        return
+    for name, service in project.services.items():
+        if not _list_networks_without_name(project, name):
+            continue
+        jobs = [
+            spec
+            for spec in map(Service, deployed(f"{project.stack}_{name}"))
+            if one_off_jobs.may_be_job(spec)
+            if not _has_alias(spec, _get_container_name(service))
+        ]
+        if jobs:
+            del service["container_name"]
+            reason = (
+                "the service may be a one-off job, which a new alias would run again. "
+                f"If other services use that name, {_ADD_ALIAS}"
+            )
+            is_job = one_off_jobs.guess(jobs[0]) is one_off_jobs.Kind.JOB
+            project.ignore(("services", name, "container_name"), reason, is_job)
 
-    A name is needed if a link declares it, or another service mentions the container name.
-    The project may be given before or after `attach_local_files`.
-    """
+
+def _has_alias(spec: Service, alias: str) -> bool:
+    return any(alias in network.get("Aliases", ()) for network in spec.networks)
+
+
+def add_container_names(project: model.Project) -> None:
+    """Make each container name an alias on the project's own networks, or warn."""
+    for name, service in project.services.items():
+        container = _get_container_name(service)
+        keys = _list_networks_without_name(project, name)
+        is_shared = container.lower() in _list_other_names(project, name)
+        if keys and not is_shared and project.options.rules.resolves_container_names:
+            # Services that extend each other share these mappings.
+            networks = dict(service.get("networks", {}))
+            for key in keys:
+                attachment = networks.get(key) or {}
+                known = attachment.get("aliases", [])
+                networks[key] = attachment | {"aliases": [*known, container]}
+            service["networks"] = networks
+        elif container and container.lower() not in _list_names(project, name):
+            reason = (
+                f"that name does not resolve. If other services use it, {_ADD_ALIAS}"
+            )
+            if is_shared:
+                reason = "another service has that name too. Call this service by its own name"
+            elif keys:
+                reason += f", or set {wording.spell(defaults.SETTING)} to 3"
+            project.ignore(("services", name, "container_name"), reason)
+
+
+def _list_networks_without_name(project: model.Project, name: str) -> list[str]:
+    """List the project's own networks on which a service's container name does not resolve."""
+    service = project.services[name]
+    container = _get_container_name(service).lower()
+    if container in ("", name.lower(), f"{project.stack}_{name}".lower()):
+        return []
+    networks = service.get("networks") or {model.DEFAULT_NETWORK: None}
+    return [
+        key
+        for key, attachment in networks.items()
+        if not project.networks.get(key, {}).get("external")
+        if container not in map(str.lower, (attachment or {}).get("aliases", ()))
+    ]
+
+
+def _get_container_name(service: dict[str, Any]) -> str:
+    """Return a service's container name, or an empty string if it has no valid name."""
+    name = str(service.get("container_name", ""))
+    return name if _CONTAINER_NAME.fullmatch(name) else ""
+
+
+def _list_names(project: model.Project, name: str) -> set[str]:
+    """List a service's short name, its full name and its aliases, in lowercase."""
+    names = [name, f"{project.stack}_{name}"]
+    for attachment in project.services[name].get("networks", {}).values():
+        names += (attachment or {}).get("aliases", [])
+    return {one.lower() for one in names}
+
+
+def _list_other_names(project: model.Project, name: str) -> set[str]:
+    """List the names of all other services, including container names and hostnames."""
+    names = set()
+    for other, service in project.services.items():
+        if other != name:
+            names |= _list_names(project, other)
+            names.add(_get_container_name(service).lower())
+            names.add(service.get("hostname", "").lower())
+    return names
+
+
+def list_missing(project: model.Project) -> dict[str, list[str]]:
+    """Map services to the names that links declare, and that they need as network aliases."""
     known = list_resolved(project)
     wanted = [link for name in project.services for link in list_links(project, name)]
-    wanted += _list_used_container_names(project, known)
 
     missing: dict[str, list[str]] = {}
     for service, alias in sorted(set(wanted)):
@@ -47,12 +137,7 @@ def list_notices(project: model.Project) -> list[model.Notice]:
     missing = list_missing(project)
     notices = []
     for notice in project.notices:
-        names = []
-        if notice.key == "links":
-            names = list_links(project, notice.service)
-        elif notice.key == "container_name":
-            written = project.list_ignored(("services", notice.service, notice.key))
-            names = [(notice.service, name) for name in written]
+        names = list_links(project, notice.service) if notice.key == "links" else []
         steps = [
             f"add {alias} to the aliases under the networks of {service}"
             for service, alias in dict.fromkeys(names)
@@ -103,35 +188,12 @@ def list_hosts(project: model.Project, service: dict[str, Any]) -> set[str]:
 
 def list_resolved(project: model.Project) -> set[str]:
     """List the names that a swarm resolves, in lowercase."""
-    names = []
+    names = set()
     for name, service in project.services.items():
-        names += [name, f"{project.stack}_{name}"]
-        for attachment in service.get("networks", {}).values():
-            names += (attachment or {}).get("aliases", [])
-    return {name.lower() for name in names}
-
-
-def _list_used_container_names(
-    project: model.Project,
-    known: set[str],
-) -> Iterator[tuple[str, str]]:
-    """List the container names outside `known` that are in use, each after its service."""
-    owners = {
-        container.lower(): (name, container)
-        for name in project.services
-        for container in project.list_ignored(("services", name, "container_name"))
-        if container and container.lower() not in known
-    }
-    if not owners:
-        return
-    for name, service in project.services.items():
-        settings = _join_settings(project, service)
-        # A broker such as Kafka tells its clients its own name and port.
-        advertised = _HOST_WITH_PORT.findall(settings.lower())
-        for host in list_hosts(project, service) & owners.keys():
-            owner, container = owners[host]
-            if owner != name or host in advertised:
-                yield owner, container
+        names |= _list_names(project, name)
+        if project.options.rules.resolves_container_names:
+            names.add(_get_container_name(service).lower())
+    return names
 
 
 def _join_settings(project: model.Project, service: dict[str, Any]) -> str:
@@ -162,7 +224,7 @@ def _read_files(project: model.Project, service: dict[str, Any]) -> Iterator[str
         if isinstance(volume.get("source"), model.LocalPath):
             files += _list_mounted_files(project, volume)
 
-    # The compose files mention every container name, since they declare it.
+    # The compose files mention the hosts of all services.
     own = {os.path.abspath(document.file) for document in project.files}
     for file in files:
         if str(file) in own or not project.tree.is_file(file):

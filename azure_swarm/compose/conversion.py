@@ -143,6 +143,7 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
     With the major version of the hosts' engine, leave out what that would ignore.
     """
     labels.apply(project)
+    aliases.add_container_names(project)
     needs = versions.list_engine_needs(project)
     if engine is not None:
         versions.refuse_ipv6(project, engine)
@@ -249,6 +250,11 @@ def list_invalid_names(project: model.Project) -> list[errors.KeyRefused]:
     for path, kind, name in objects:
         if rule := names.find_broken_rule(kind, name):
             text = f"must have a name on the swarm of {rule}; got {errors.show(name)}."
+            if kind == "service":
+                text += (
+                    " Rename it in all compose files. If other services call it, add its "
+                    "former name to the aliases under its networks."
+                )
             refusals.append(project.refuse(path, text))
     return refusals
 

@@ -64,7 +64,7 @@ def declare_volumes(
         folder = pathlib.Path(source)
         if folder in data:
             continue
-        suffix = f"_{_make_key(project, folder)}"
+        suffix = f"_{make_key(project, folder)}"
         is_deployed = any(name.endswith(suffix) for name in existing)
         if is_for_data(volume, project.tree):
             target = posixpath.normpath(volume.get("target", ""))
@@ -196,7 +196,7 @@ def is_for_data(volume: dict[str, Any], tree: file_trees.Tree) -> bool:
     return local_folders.is_empty(folder) or local_folders.is_ignored(folder, file)
 
 
-def _make_key(project: model.Project, folder: pathlib.Path) -> str:
+def make_key(project: model.Project, folder: pathlib.Path) -> str:
     """Return the key of a folder's volume, which depends only on the folder's path."""
     relative = os.path.relpath(folder, project.directory)
     words = re.findall(r"[A-Za-z0-9_-]+", relative)
@@ -216,7 +216,7 @@ def _declare_volume(
 ) -> str:
     """Add the volume that stands for a folder, and return its key."""
     relative = os.path.relpath(folder, project.directory)
-    key = _make_key(project, folder)
+    key = make_key(project, folder)
     name = f"{project.stack}_{key}"
     for other in project.volumes:
         if other == key or project.object_name("volumes", other) == name:

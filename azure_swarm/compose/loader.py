@@ -13,6 +13,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from azure_swarm import defaults
 from azure_swarm.compose import (
     characters,
     documents,
@@ -30,6 +31,8 @@ from azure_swarm.compose import (
     secret_texts,
     sections,
 )
+
+PROJECT_NAME = "COMPOSE_PROJECT_NAME"
 
 _Sections = dict[str, model.Section]
 _Chain = tuple[tuple[str, str], ...]
@@ -59,6 +62,7 @@ def load(
     secrets: Mapping[str, Any] | None = None,
     stored: env_sources.StoredFiles | None = None,
     replicas: Mapping[str, int] | None = None,
+    rules: defaults.Defaults | None = None,
 ) -> model.Project:
     """Load compose files, later ones merged over earlier ones.
 
@@ -68,7 +72,7 @@ def load(
     Without a `dialect`, the files decide. With `strict`, a key without effect is an
     error. With `allow_outside`, paths may leave the project's directory. `profiles`
     lists the active ones; without any, the variable `COMPOSE_PROFILES` does.
-    `secrets`, `stored` and `replicas` are as in `Options`.
+    `secrets`, `stored`, `replicas` and `rules` are as in `Options`.
 
     Raise a `ComposeError` if a file is refused.
     """
@@ -81,6 +85,7 @@ def load(
         secrets or {},
         stored=stored or env_sources.StoredFiles(),
         replicas=replicas or {},
+        rules=rules or defaults.Defaults(),
     )
     read = read_files(files, _make_reader(options))
     reading = ""
@@ -237,9 +242,12 @@ class _Loader:
         is_spec = self._dialect is model.Dialect.SPEC
         given = self._options
         dotenvs = [self._root / ".env"] if given.dotenv else []
-        environment = self._add_variables(dotenvs, self._given)
+        built_in = interpolation.Variables({PROJECT_NAME: self._stack})
+        environment = self._given
+        if given.rules.unifies_project_name:
+            environment = interpolation.chain(built_in, environment)
+        environment = self._add_variables(dotenvs, environment)
         if is_spec:
-            built_in = {"COMPOSE_PROJECT_NAME": self._stack}
             environment = interpolation.chain(built_in, environment)
         self._options = dataclasses.replace(self._options, environment=environment)
 
@@ -291,6 +299,7 @@ class _Loader:
             self._env_notices += [notice for notice in notices if notice.key in keys]
         for notice in self._env_notices:
             project.add(notice)
+        project.uses_own_name = bool(built_in.used)
         project.env_uses = self._env_uses
         project.env_files = {
             use.file for use in self._env_uses if use.exists or use.service
@@ -348,6 +357,9 @@ class _Loader:
                 raise refuse(path, refusal.text, refusal.missing) from refusal
             self._env_uses += uses
             self._env_notices += notices
+            is_supplied = any(PROJECT_NAME in use.list_supplied() for use in uses)
+            if is_supplied and self._options.rules.unifies_project_name:
+                service["environment"][PROJECT_NAME] = self._stack
 
             if self._dialect is model.Dialect.STACK:
                 # As with Docker, an empty variable takes the caller's value.

@@ -20,6 +20,7 @@ from typing import Any
 
 from azure_swarm import wording
 from azure_swarm.compose import (
+    aliases,
     conversion,
     data_folders,
     dockerignore,
@@ -28,6 +29,7 @@ from azure_swarm.compose import (
     health_checks,
     local_folders,
     model,
+    project_names,
     sections,
     short_syntax,
 )
@@ -55,6 +57,7 @@ def attach(
     Warn of folders that the nodes must have, and of private files that builds get. A mount
     that is already `deployed` keeps its meaning.
     """
+    project_names.keep_volumes(project, deployed)
     data_folders.keep_bind_mounts(project, deployed)
     data_folders.warn_of_host_folders(project)
     data = data_folders.declare_volumes(project, deployed)
@@ -92,6 +95,7 @@ def attach(
     data_folders.keep_owners(project, data.values(), deployed)
     dockerignore.warn_of_private_files(project)
     health_checks.warn_of_inherited(project)
+    aliases.exempt_jobs(project, deployed)
 
     for key, volume in project.volumes.items():
         device = volume.get("driver_opts", {}).get("device")

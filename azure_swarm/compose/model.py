@@ -8,7 +8,7 @@ import pathlib
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple, Self, TypeVar
 
-from azure_swarm import wording
+from azure_swarm import defaults, wording
 from azure_swarm.compose import (
     documents,
     env_sources,
@@ -186,6 +186,7 @@ class Options:
     """The env files that take the place of local ones."""
     replicas: Mapping[str, int] = dataclasses.field(default_factory=dict)
     """What services have in place of their replicas: `web`, or `shop_web` in one stack."""
+    rules: defaults.Defaults = dataclasses.field(default_factory=defaults.Defaults)
 
 
 @dataclasses.dataclass
@@ -224,6 +225,8 @@ class Project:
     """Each use of an env file, including optional files that are missing."""
     reading: str = dataclasses.field(default="", init=False)
     """Why a file with version 3 is read as Docker Compose reads it; otherwise empty."""
+    uses_own_name: bool = dataclasses.field(default=False, init=False)
+    """Whether a file has looked up the built-in variable `COMPOSE_PROJECT_NAME`."""
     has_cronjob: bool = dataclasses.field(default=False, init=False)
     """Whether swarm-cronjob runs elsewhere, or may, and starts the labelled services."""
     dependencies: dict[str, dict[str, str]] = dataclasses.field(

@@ -15,7 +15,9 @@ _HOST_VARIABLE = re.compile("(?i)HOST|SERVER|ADDR|SMTP")
 _JOB = "replicated-job"
 
 
-def plan(project: compose.Project, ask: choices.Ask, is_new: bool) -> override.Adaptation:
+def plan(
+    project: compose.Project, ask: choices.Ask, is_new: bool
+) -> override.Adaptation:
     """Return the entries that a loaded project needs. An adapted project needs none."""
     adaptation = override.Adaptation()
     # A team that has only tools wants to deploy them.

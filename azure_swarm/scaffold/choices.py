@@ -1,5 +1,6 @@
 """Chooses the name and the region of a new project, and asks questions."""
 
+import contextlib
 import difflib
 import os
 import pathlib
@@ -12,7 +13,7 @@ from typing import TypeVar
 import yaml
 
 from azure_swarm import compose, hints, operate
-from azure_swarm.compose import loader
+from azure_swarm.compose import env_files, loader
 
 _LONGEST_NAME = 31
 # Providers read the settings under their names, and the last two are our applications.
@@ -91,7 +92,7 @@ def select_folders(
 
 
 def choose_name(given: str, file: pathlib.Path, folder: pathlib.Path) -> str:
-    """Return the name of project and application: as given, or after file or folder."""
+    """Return the name of project and application: as given, or as Docker Compose would."""
     if given:
         if re.fullmatch(compose.STACK_NAME, given) and _make_name(given) == given:
             return given
@@ -99,6 +100,12 @@ def choose_name(given: str, file: pathlib.Path, folder: pathlib.Path) -> str:
             f"{hints.current().option('NAME')} must be an unreserved name of lowercase "
             f"words joined by '-', such as '{_make_name(given)}'; got {given!r}."
         )
+    variables: dict[str, str] = {}
+    # The loader reports an invalid file.
+    with contextlib.suppress(compose.ComposeError):
+        env_files.read_dotenv(file.with_name(".env"), variables, {})
+    if name := variables.get(loader.PROJECT_NAME):
+        return _make_name(name)
     written = str(loader.read_files([file])[0].value.get("name") or "")
     return _make_name(written if written and "$" not in written else folder.name)
 

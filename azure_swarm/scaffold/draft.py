@@ -13,6 +13,8 @@ from azure_swarm.scaffold import (
     build_risks,
     choices,
     development,
+    kinds,
+    local_mounts,
     overlaps,
     override,
     ports,
@@ -36,6 +38,22 @@ class Draft:
     def entries(self) -> list[override.Entry]:
         """The entries of the override file."""
         return [*self.changes.entries, *override.deactivate(self.changes.pending)]
+
+
+def check(name: str, files: Sequence[pathlib.Path], settings: dict[str, Any]) -> None:
+    """Raise a `ComposeError` for what a swarm cannot accept, and no likely answer removes."""
+    permissive = {**settings, "composeAllowOutside": True}
+    trial.read(name, files, permissive, edit=_remove_open_parts)
+
+
+def _remove_open_parts(project: compose.Project) -> None:
+    """Remove the local mounts, and the services that seem to be only for development."""
+    for name in list(project.services):
+        is_doubtful = kinds.is_doubtful(project, name)
+        if is_doubtful and kinds.suggest(project, name) is kinds.Kind.DEVELOPMENT:
+            del project.services[name]
+    for mount in local_mounts.list_mounts(project):
+        project.services[mount.service]["volumes"].remove(mount.volume)
 
 
 def create(

@@ -16,7 +16,9 @@ _REGISTRY = r"(docker\.io/)?(library/)?"
 _POSTGRES_MAJOR = re.compile(
     rf"{_REGISTRY}(postgres:|postgis/postgis:|pgvector/pgvector:(.*-)?pg)(?P<major>\d+)"
 )
-_LATEST_POSTGRES = re.compile(rf"{_REGISTRY}postgres(:(latest|alpine|trixie|bookworm))?")
+_LATEST_POSTGRES = re.compile(
+    rf"{_REGISTRY}postgres(:(latest|alpine|trixie|bookworm))?"
+)
 _FIRST_VERSIONED_MAJOR = 18
 _NEXT_SERVER = re.compile(r"(?im)^(COPY|CMD|ENTRYPOINT)\b.*\.next/standalone")
 

@@ -30,6 +30,12 @@ def ask_git(folder: pathlib.Path, *arguments: str) -> str:
     return os.fsdecode(output or b"").strip()
 
 
+def is_ignored(file: pathlib.Path) -> bool:
+    """True if git ignores a file that it does not track. The file need not exist."""
+    folder = next(parent for parent in file.parents if parent.is_dir())
+    return bool(ask_git(folder, "check-ignore", "--", str(file.relative_to(folder))))
+
+
 def list_private(project: compose.Project) -> list[pathlib.Path]:
     """List the files with secrets and variables, also those that are not there yet."""
     files = {project.directory / ".env", *(use.file for use in project.env_uses)}

@@ -9,7 +9,15 @@ import re
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.compose import data_folders, dockerfiles, file_trees, local_files, local_folders, model, short_syntax
+from azure_swarm.compose import (
+    data_folders,
+    dockerfiles,
+    file_trees,
+    local_files,
+    local_folders,
+    model,
+    short_syntax,
+)
 from azure_swarm.engine_api import databases
 from azure_swarm.scaffold import ignores, images
 
@@ -76,15 +84,12 @@ class Mount:
         if self.is_file:
             files = [self.path]
         elif local_files.fits_configs(self.path):
-            files = sorted(filter(os.path.isfile, local_folders.find_entries(self.path)))
+            files = sorted(
+                filter(os.path.isfile, local_folders.find_entries(self.path))
+            )
         else:
             return []
-        folder = self.project.directory
-        return [
-            file
-            for file in filter(_is_certificate, files)
-            if ignores.ask_git(folder, "check-ignore", "--", str(file))
-        ]
+        return list(filter(ignores.is_ignored, filter(_is_certificate, files)))
 
     @property
     def is_in_image(self) -> bool:
@@ -126,11 +131,11 @@ def list_mounts(project: compose.Project) -> list[Mount]:
     mounts = []
     for name, service in project.services.items():
         for volume in service["volumes"]:
+            source = volume.get("source", "")
+            is_local = isinstance(source, model.LocalPath)
             if home := _HOME.search(str(volume["place"].written)):
                 mounts.append(Mount(project, name, volume, pathlib.Path(f"~{home[1]}")))
-            elif isinstance(source := volume.get("source"), model.LocalPath):
-                mounts.append(Mount(project, name, volume, pathlib.Path(source)))
-            elif short_syntax.mounts_windows_path(volume):
+            elif is_local or short_syntax.mounts_windows_path(volume):
                 mounts.append(Mount(project, name, volume, pathlib.Path(source)))
     return list(filter(_is_relevant, mounts))
 

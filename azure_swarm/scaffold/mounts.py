@@ -45,7 +45,10 @@ _INSTALLERS = {
 
 
 def adapt(
-    project: compose.Project, ask: choices.Ask, adaptation: override.Adaptation, is_new: bool
+    project: compose.Project,
+    ask: choices.Ask,
+    adaptation: override.Adaptation,
+    is_new: bool,
 ) -> None:
     """Add the entries that remove, copy or replace the services' local mounts."""
     mounts = local_mounts.list_mounts(project)
@@ -53,7 +56,9 @@ def adapt(
     adaptation.warnings += survey.warnings
     adaptation.open_choices += survey.questions.values()
     # No other entry waits for the answer about a file.
-    open_files = {mount.path for mount in mounts if mount.is_file} & survey.questions.keys()
+    open_files = {
+        mount.path for mount in mounts if mount.is_file
+    } & survey.questions.keys()
     undecided = survey.questions.keys() - open_files
     unknown = [path for path in undecided if survey.contents[path] is None]
 
@@ -151,7 +156,9 @@ class _Rewrite:
         self._reasons: list[str] = []
         self.warnings: list[str] = []
 
-    def list_entries(self, changed: list[Mount], outer: list[Mount], is_new: bool) -> Iterator[Entry]:
+    def list_entries(
+        self, changed: list[Mount], outer: list[Mount], is_new: bool
+    ) -> Iterator[Entry]:
         """List the entries that replace mounts, and keep the data folders in `outer` mounts."""
         for mount in changed:
             self._replace(mount)
@@ -215,7 +222,9 @@ class _Rewrite:
     def _check_packages(self, code: Mount) -> str:
         """Return a warning if only the mounted folder of code seems to have its packages."""
         command = " ".join(self._service.get("command") or ())
-        steps = f"{command}\n{dockerfiles.read_text(self._build) if self._build else ''}"
+        steps = (
+            f"{command}\n{dockerfiles.read_text(self._build) if self._build else ''}"
+        )
         listed = {
             code.path / folder: installer
             for folder, (manifest, installer) in _INSTALLERS.items()
@@ -261,7 +270,7 @@ class _Rewrite:
             self._reasons.append(f"The hosts get a read-only copy of '{path}'.")
 
     def _use_secrets(self, mount: Mount) -> None:
-        """Replace a mount with secrets for its ignored certificates, and mounts of its other files."""
+        """Replace a mount's ignored certificates with secrets, and mount its other files singly."""
         del self._lines[mount.target]
         for file in mount.ignored_certificates:
             target = override.escape(mount.locate(file))
@@ -273,7 +282,9 @@ class _Rewrite:
                 source = local_mounts.show(self._project, file)
                 target = mount.locate(file)
                 self._lines.setdefault(target, override.escape(f"{source}:{target}:ro"))
-        names = local_folders.join_names(mount.ignored_certificates, self._project.directory)
+        names = local_folders.join_names(
+            mount.ignored_certificates, self._project.directory
+        )
         self._reasons.append(f"Secrets replace the files that git ignores: {names}.")
 
     def _name_secret(self, file: pathlib.Path) -> str:

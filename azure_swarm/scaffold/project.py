@@ -13,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from azure_swarm import compose, hints, operate, pulumi_files, user_files
+from azure_swarm import compose, defaults, hints, operate, pulumi_files, user_files
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm.ports import port_lists
 from azure_swarm.engine_api import homes
@@ -109,6 +109,7 @@ def create(
         writer = _Writer(folder, root / projects.FOLDER, pathlib.Path(scratch))
         writer.choose_application(given, name, location)
         with writer.name_compose_files():
+            writer.check(location)
             writer.plan(pin, prod)
         writer.write_project()
         if planned:
@@ -143,9 +144,9 @@ class _Writer:
     def choose_application(
         self, given: Sequence[pathlib.Path], name: str, location: str
     ) -> None:
-        """Choose the compose files, name and region, or read them from the existing project."""
+        """Choose the compose files and the name, or read them from the existing project."""
         if self._is_new:
-            self._choose_new(given, name, location)
+            self._choose_new(given, name)
         else:
             self._read_existing()
             if given or name or location:
@@ -161,25 +162,18 @@ class _Writer:
             path for path in shown if path not in self.report.files
         ]
 
-    def _choose_new(
-        self, given: Sequence[pathlib.Path], name: str, location: str
-    ) -> None:
+    def _choose_new(self, given: Sequence[pathlib.Path], name: str) -> None:
         root = self._target.parent
         files = given or compose_files.choose(root, self._ask)
         name = choices.choose_name(name, files[0], root)
-        self.report = Report(name, choices.choose_region(location))
+        self.report = Report(name, location="")
         if not given:
             self.report.warnings += compose_files.list_warnings(root, files)
         self._files = [*files, self._override]
         entries = [
             f"{name}={os.path.relpath(file, self._target)}" for file in self._files
         ]
-        self._settings = {"applications": entries, "location": self.report.location}
-        if self.report.location == choices.CLOSED_REGION:
-            self.report.warnings.append(
-                "West Europe accepts only tenants that have resources there already. "
-                f"If yours has none, change location in {projects.FILE}."
-            )
+        self._settings = {"applications": entries, defaults.SETTING: defaults.LATEST}
 
     def _read_existing(self) -> None:
         """Read the first application of the project."""
@@ -213,6 +207,24 @@ class _Writer:
                     f"{hints.current().option('FILE')}."
                 )
             raise operate.ToolError("\n".join(lines)) from error
+
+    def check(self, location: str) -> None:
+        """Refuse what a swarm cannot accept before any question. Then choose the region."""
+        if not self._override.exists():
+            application, _, _ = self._settings["applications"][0].partition("=")
+            files = [file for file in self._files if file != self._override]
+            draft.check(application, files, self._settings)
+        if self._is_new:
+            self._choose_region(location)
+
+    def _choose_region(self, location: str) -> None:
+        region = choices.choose_region(location)
+        self.report.location = self._settings["location"] = region
+        if region == choices.CLOSED_REGION:
+            self.report.warnings.append(
+                "West Europe accepts only tenants that have resources there already. "
+                f"If yours has none, change location in {projects.FILE}."
+            )
 
     def plan(self, pin: str, prod: str) -> None:
         """Adapt the application, and make the text of each file."""

@@ -17,9 +17,9 @@ from azure_swarm import compose, hints, lookups, stacks, testing
 from azure_swarm.arm import costs, sizes
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.components.swarm.variables import untracked_files
-from azure_swarm.compose import debug_settings, env_sources
+from azure_swarm.compose import debug_settings, env_sources, local_folders
 from azure_swarm.operate import settings_files
-from azure_swarm.scaffold import trial
+from azure_swarm.scaffold import ignores, trial
 
 _EXAMPLE = re.compile(r".*[._-](example|sample|dist|template)")
 
@@ -101,6 +101,12 @@ class MissingValues:
                 f"Only the sandbox reads {os.path.relpath(file, self._folder)}, since it is not "
                 f"in git. Give each stack on Azure its own values: {command}"
             )
+        if ignored := self._list_ignored_configs():
+            yield (
+                f"git ignores {local_folders.join_names(ignored, self._folder)}, which a stack on "
+                "Azure cannot mount. Commit each file, create it in the build of the image, or "
+                "declare it under secrets."
+            )
 
     def list_warnings(self) -> Iterator[str]:
         """Warn of the debug settings in the files that the advice would import."""
@@ -153,6 +159,13 @@ class MissingValues:
             if file not in self._stored and str(file) not in replaced
             if not lookups.is_tracked(file)
         }
+
+    def _list_ignored_configs(self) -> list[pathlib.Path]:
+        """List the mounted files that no clone has, apart from env files."""
+        configs = self._project.configs.values()
+        files = {pathlib.Path(config["file"]) for config in configs if "file" in config}
+        files -= {use.file for use in self._project.env_uses}
+        return [file for file in sorted(files) if ignores.is_ignored(file)]
 
     def _is_set(self, setting: str, name: str) -> bool:
         values = self._settings.get(setting, {})

@@ -7,7 +7,7 @@ import pathlib
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, TypeVar
 
-from azure_swarm import compose, pulumi_files
+from azure_swarm import compose, defaults, pulumi_files
 from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import env_files, env_sources, secret_texts, stand_ins
 from azure_swarm.operate import program_values
@@ -51,6 +51,7 @@ class _Reader:
         """Load the files with the stand-ins so far."""
         given = {**self.invented.variables, **self._settings.get("variables", {})}
         given[env_files.ABSENT] = "\n".join(self.absent)
+        version = int(self._settings.get(defaults.SETTING, defaults.OLDEST))
         return compose.load(
             self._files,
             self._name,
@@ -58,6 +59,7 @@ class _Reader:
             allow_outside=self._settings.get("composeAllowOutside") in (True, "true"),
             secrets={**self._settings.get("secrets", {}), **self.secrets},
             stored=self._stored,
+            rules=defaults.Defaults(version),
         )
 
     def repeat(self, attempt: Callable[[], _T]) -> _T:
@@ -89,13 +91,18 @@ def read(
     file: pathlib.Path | Sequence[pathlib.Path],
     settings: Mapping[str, Any],
     stored: env_sources.StoredFiles | None = None,
+    edit: Callable[[compose.Project], None] = lambda _project: None,
 ) -> Application:
-    """Read one or more compose files with a stack's settings. Raise a `ComposeError`."""
+    """Read one or more compose files with a stack's settings. Raise a `ComposeError`.
+
+    `edit` changes the loaded project before its conversion.
+    """
     files = [file] if isinstance(file, pathlib.Path) else file
     reader = _Reader(name, files, settings, stored)
 
     def convert() -> tuple[compose.Project, compose.StackSpec]:
         project = reader.load()
+        edit(project)
         compose.attach_local_files(project)
         return project, compose.convert(project)
 

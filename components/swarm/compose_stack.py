@@ -10,7 +10,7 @@ from typing import Annotated, Any, NotRequired, TypedDict
 
 import pulumi
 
-from azure_swarm import compose, failures, wording
+from azure_swarm import compose, defaults, failures, wording
 from azure_swarm.components import inputs, last_update, notes, validators
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import notices, password_check, swarm_cluster
@@ -136,6 +136,7 @@ def read_compose_files(
     env_files: Mapping[str, str] | None = None,
     provider: pulumi.ProviderResource | None = None,
     replicas: Mapping[str, int] | None = None,
+    defaults_version: int = defaults.OLDEST,
 ) -> ComposeFiles:
     """Read compose files and merge them as `docker stack deploy -c` does.
 
@@ -145,7 +146,8 @@ def read_compose_files(
     `allow_outside` is set. Values in `secrets` replace the secrets' files. `env_files` is
     the `envFiles` setting, which `azure-swarm env` writes. `provider` replaces the default
     swarm provider, which inspects the images. `replicas` overrides the replicas of services,
-    such as `{"web": 4}`.
+    such as `{"web": 4}`. With `defaults_version` 3, container names resolve, and
+    `COMPOSE_PROJECT_NAME` is `name` everywhere.
 
     If `engine`, the hosts' major Docker version, is given, keys that this version would
     ignore are dropped with a warning. An invalid file raises a `ComponentError` that names
@@ -169,6 +171,7 @@ def read_compose_files(
         secrets=secrets,
         stored=env_sources.StoredFiles(env_files),
         replicas=replicas,
+        rules=defaults.Defaults(defaults_version),
     )
     if unknown := explain_unknown_replicas(replicas or {}, [project]):
         raise inputs.ComponentError(f"ComposeStack '{name}': {unknown}")
@@ -188,6 +191,7 @@ def load_project(
     secrets: Mapping[str, pulumi.Input[str]] | None = None,
     stored: env_sources.StoredFiles | None = None,
     replicas: Mapping[str, int] | None = None,
+    rules: defaults.Defaults | None = None,
 ) -> compose.Project:
     """Load and merge compose files into a project, which may be edited before conversion.
 
@@ -202,6 +206,7 @@ def load_project(
             secrets=secrets,
             stored=stored,
             replicas=replicas,
+            rules=rules,
         )
     except compose.ComposeError as error:
         message = f"ComposeStack '{name}': {error}"

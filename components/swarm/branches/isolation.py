@@ -102,6 +102,7 @@ def read(
             allow_outside=allow_outside,
             secrets=secrets,
             stored=stored,
+            rules=rules,
         )
         env_values.apply_variables(project, rules)
         return project

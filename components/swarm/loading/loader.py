@@ -44,6 +44,7 @@ class Loader:
     ) -> None:
         self._files = files
         self._settings = settings
+        self._rules = rules
         self._environments: list[interpolation.Variables] = []
         self._needs: dict[str, moved_settings.Needs] = {}
         # The checkout's projects, whose settings may already be there; None if one cannot load.
@@ -74,6 +75,7 @@ class Loader:
             secrets=settings.secrets,
             stored=stored,
             replicas=settings.replicas,
+            rules=self._rules,
         )
         return project, moved_settings.read_needs(project, environment)
 

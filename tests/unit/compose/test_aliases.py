@@ -1,96 +1,128 @@
 """Container names and links that a swarm resolves only as network aliases."""
 
 import pytest
+import yaml
 
-from azure_swarm import compose
+from azure_swarm import compose, defaults
 from azure_swarm.compose import aliases
+from azure_swarm.engine_api import Service
 
-_CACHE = "image: memcached, container_name: shop-cache"
+CACHE = {"image": "memcached", "container_name": "shop-cache"}
+WEB = {"image": "web"}
 
 
-def _load(folder, web, cache=_CACHE, rest=""):
-    (folder / "conf").mkdir()
-    (folder / "conf/app.ini").write_text("server = shop-cache:11211\n")
-    (folder / "web.env").write_text("CACHE=shop-cache\n")
+def load(folder, web=WEB, cache=CACHE, version=3, **sections):
     file = folder / "compose.yaml"
-    file.write_text(
-        f"services:\n  web: {{image: web, {web}}}\n  cache: {{{cache}}}\n{rest}"
+    content = {"services": {"web": web, "cache": cache}, **sections}
+    file.write_text(yaml.safe_dump(content))
+    return compose.load([file], "st", environment={}, rules=defaults.Defaults(version))
+
+
+def read_aliases(model, name="cache"):
+    networks = Service(model.services[name]).networks
+    return {network["Target"]: network["Aliases"] for network in networks}
+
+
+def test_a_container_name_resolves_on_the_own_networks(tmp_path):
+    cache = CACHE | {"networks": ["back", "edge"]}
+    networks = {"back": None, "edge": {"external": True}}
+
+    model = compose.convert(load(tmp_path, cache=cache, networks=networks))
+
+    assert read_aliases(model) == {
+        "net:edge": ["cache"],
+        "net:st_back": ["shop-cache", "cache"],
+    }
+    assert model.warnings == []
+
+
+def test_an_inherited_name_resolves_only_for_its_heir(tmp_path):
+    base = "services: {base: {container_name: '${A:-kept}', networks: [default]}}"
+    (tmp_path / "base.yaml").write_text(base)
+    heir = WEB | {"extends": {"file": "base.yaml", "service": "base"}}
+
+    model = compose.convert(load(tmp_path, heir | {"container_name": "site"}, heir))
+
+    assert read_aliases(model) == {"net:st_default": ["kept", "cache"]}
+    assert read_aliases(model, "web") == {"net:st_default": ["site", "web"]}
+
+
+@pytest.mark.parametrize(
+    ("web", "name"),
+    [
+        ({}, "Web"),
+        ({}, "st_web"),
+        ({"container_name": "shared"}, "shared"),
+        ({"hostname": "shared"}, "shared"),
+        ({"networks": {"default": {"aliases": ["shared"]}}}, "shared"),
+    ],
+)
+def test_two_services_never_share_a_name(tmp_path, web, name):
+    project = load(tmp_path, WEB | web, CACHE | {"container_name": name})
+
+    model = compose.convert(project)
+
+    assert read_aliases(model) == {"net:st_default": ["cache"]}
+    assert "another service has that name" in model.warnings[0].reason
+
+
+@pytest.mark.parametrize("version", [2, 3])
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"container_name": "cache"},
+        {"container_name": "st_cache"},
+        {"networks": {"default": {"aliases": ["shop-cache"]}}},
+    ],
+)
+def test_a_name_that_already_resolves_changes_nothing(tmp_path, keys, version):
+    plain = compose.convert(
+        load(tmp_path, cache=CACHE | keys | {"container_name": None})
     )
-    return compose.load([file], "st", environment={})
+
+    model = compose.convert(load(tmp_path, cache=CACHE | keys, version=version))
+
+    assert (model.services, model.warnings) == (plain.services, [])
 
 
-@pytest.mark.parametrize(
-    "web",
-    [
-        "environment: {HOST: shop-cache}",
-        "environment: {URL: 'memcached://user:word@Shop-Cache:11211/0'}",
-        "env_file: web.env",
-        "command: serve --cache=shop-cache",
-        "entrypoint: [wait-for, 'shop-cache:11211']",
-        "healthcheck: {test: nc -z shop-cache 11211}",
-        "labels: {upstream: 'http://shop-cache'}",
-        "deploy: {labels: {upstream: shop-cache}}",
-        "volumes: ['./conf/app.ini:/app.ini']",
-        "volumes: ['./conf:/conf:ro']",
-    ],
-)
-def test_a_container_name_that_another_service_uses_is_missing(tmp_path, web):
-    assert aliases.list_missing(_load(tmp_path, web)) == {"cache": ["shop-cache"]}
+def test_an_older_version_only_warns(tmp_path):
+    model = compose.convert(load(tmp_path, version=2))
 
-
-@pytest.mark.parametrize("source", ["file: conf/app.ini", "content: host shop-cache"])
-def test_a_config_counts_as_use(tmp_path, source):
-    project = _load(tmp_path, "configs: [app]", rest=f"configs: {{app: {{{source}}}}}")
-
-    assert aliases.list_missing(project) == {"cache": ["shop-cache"]}
-
-
-def test_a_mounted_file_still_counts_after_it_has_become_a_config(tmp_path):
-    project = _load(tmp_path, "volumes: ['./conf:/conf:ro']")
-
-    compose.attach_local_files(project)
-
-    assert aliases.list_missing(project) == {"cache": ["shop-cache"]}
-
-
-@pytest.mark.parametrize(
-    "web",
-    [
-        "environment: {HOST: cache}",
-        "environment: {HOST: shop-cache-2, OTHER: shop-cache.example.org}",
-        "environment: {DB_USER: shop-cache, FILE: /etc/shop-cache/file}",
-        "volumes: ['./compose.yaml:/compose.yaml', './missing:/missing']",
-        "links: [cache, 'cache:cache']",
-    ],
-)
-def test_a_container_name_that_no_service_calls_is_not_missing(tmp_path, web):
-    assert aliases.list_missing(_load(tmp_path, web)) == {}
-
-
-@pytest.mark.parametrize(
-    "cache",
-    [
-        f"{_CACHE}, networks: {{default: {{aliases: [shop-cache]}}}}",
-        "image: memcached, container_name: cache",
-    ],
-)
-def test_a_name_that_resolves_is_not_missing(tmp_path, cache):
-    project = _load(tmp_path, "command: [cache, shop-cache]", cache)
-
-    assert aliases.list_missing(project) == {}
+    (warning,) = model.warnings
+    assert read_aliases(model) == {"net:st_default": ["cache"]}
+    assert not warning.is_harmless
 
 
 def test_the_alias_of_a_link_is_missing_from_the_linked_service(tmp_path):
-    project = _load(tmp_path, "links: ['cache:memory']")
+    links = ["cache", "cache:cache", "cache:shop-cache", "cache:memory"]
+
+    project = load(tmp_path, WEB | {"links": links})
 
     assert aliases.list_missing(project) == {"cache": ["memory"]}
 
 
 @pytest.mark.parametrize(
-    ("value", "expected"),
-    [("shop-cache", {}), ("'tcp://shop-cache:9092'", {"cache": ["shop-cache"]})],
+    "keys",
+    [
+        {"environment": {"URL": "memcached://user:word@Shop-Cache:11211/0"}},
+        {"command": "serve --cache=shop-cache"},
+        {"healthcheck": {"test": "nc -z shop-cache 11211"}},
+        {"volumes": ["./app.ini:/app.ini"]},
+    ],
 )
-def test_a_service_uses_its_own_name_only_with_a_port(tmp_path, value, expected):
-    project = _load(tmp_path, "init: true", f"{_CACHE}, environment: {{A: {value}}}")
+def test_the_hosts_in_settings_and_files_are_listed(tmp_path, keys):
+    (tmp_path / "app.ini").write_text("server = shop-cache:11211\n")
+    project = load(tmp_path, WEB | keys)
 
-    assert aliases.list_missing(project) == expected
+    assert "shop-cache" in aliases.list_hosts(project, project.services["web"])
+
+
+def test_a_name_is_added_to_the_networks_that_do_not_have_it(tmp_path):
+    joined = {"back": None, "default": {"aliases": ["shop-cache"]}}
+    project = load(
+        tmp_path, cache=CACHE | {"networks": joined}, networks={"back": None}
+    )
+
+    found = read_aliases(compose.convert(project))
+
+    assert list(found.values()) == [["shop-cache", "cache"]] * 2

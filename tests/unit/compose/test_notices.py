@@ -29,7 +29,6 @@ def convert(tmp_path):
         "expose: [80]",
         "attach: false",
         "develop: {watch: []}",
-        "container_name: shop-web",
         "links: [web]",
         "pull_policy: daily",
         "profiles: [tools]}\n  db: {image: db",
@@ -76,6 +75,7 @@ def test_the_files_of_a_development_machine_are_harmless(convert, tmp_path):
         "privileged: true",
         "network_mode: host",
         "shm_size: 1g",
+        "container_name: shop-web",
         "devices: [/dev/fuse]",
         "pull_policy: never",
         "environment: {A: '${UNSET}'}",
@@ -92,18 +92,12 @@ def test_a_key_with_a_possible_consequence_is_a_warning(convert, keys):
     assert [notice.is_harmless for notice in convert(keys)] == [False]
 
 
-@pytest.mark.parametrize(
-    ("keys", "db"),
-    [
-        ("environment: {HOST: shop-db}", "container_name: shop-db"),
-        ("links: ['db:shop-db']", "init: true"),
-    ],
-)
-def test_a_name_in_use_is_a_warning_until_it_is_an_alias(convert, keys, db):
+def test_a_link_is_a_warning_until_it_is_an_alias(convert):
+    keys = "links: ['db:shop-db']"
     alias = "networks: {default: {aliases: [shop-db]}}"
 
-    (before,) = convert(keys, f"  db: {{image: db, {db}}}")
-    (after,) = convert(keys, f"  db: {{image: db, {db}, {alias}}}")
+    (before,) = convert(keys, "  db: {image: db}")
+    (after,) = convert(keys, f"  db: {{image: db, {alias}}}")
 
     assert [before.is_harmless, after.is_harmless] == [False, True]
     assert before.reason == (

@@ -1,4 +1,4 @@
-# warned: services.a.container_name has no effect: only the name of a service resolves; for another name, give that service aliases under its networks.
+# warned: services.a.container_name has no effect: that name does not resolve. If other services use it, add it to the aliases under the service's networks, or set defaultsVersion to 3.
 # warned: services.a.expose has no effect: services on one network reach each other on every port.
 # Deprecated keys are dropped with a warning.
 services:

@@ -1,5 +1,4 @@
 # A blog with its database, as in many public files.
-# warned: services.db.container_name has no effect: only the name of a service resolves; for another name, give that service aliases under its networks.
 version: '3.1'
 
 services:

@@ -1,4 +1,4 @@
-# warned: services.wordpress.container_name has no effect: only the name of a service resolves; for another name, give that service aliases under its networks.
+# warned: services.wordpress.container_name has no effect: that name does not resolve. If other services use it, add it to the aliases under the service's networks, or set defaultsVersion to 3.
 # warned: services.wordpress.links has no effect: only the name of a service resolves; for another name, give that service aliases under its networks.
 # A web site written for a single host, deployed to a swarm.
 version: '3'
