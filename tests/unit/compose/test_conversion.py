@@ -287,7 +287,9 @@ def test_strict_refuses_keys_that_conversion_ignores(tmp_path):
     ],
 )
 def test_names_that_no_swarm_accepts_are_refused(tmp_path, text, refused):
-    assert _list_invalid_names(tmp_path, text) == refused
+    refusals = _list_invalid_names(tmp_path, text)
+
+    assert [refusal.partition(" Rename it")[0] for refusal in refusals] == refused
 
 
 def test_the_stack_is_part_of_a_name(tmp_path):
