@@ -84,7 +84,7 @@ COMMANDS = {
             ),
             Option(
                 "--name",
-                "the project's name; default: from the compose file or its folder",
+                "the project's name; default: from .env, the compose file or its folder",
             ),
             Option("--prod", "small: give prod one host instead of three"),
             Option(

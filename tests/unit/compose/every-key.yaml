@@ -46,6 +46,7 @@ services:
     group_add: [daemon]
     healthcheck: {test: ready, interval: 1s, timeout: 2s, retries: 3, start_period: 4s, start_interval: 5s}
     hostname: here
+    container_name: named
     init: true
     isolation: default
     labels: {a: b}

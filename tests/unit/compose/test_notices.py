@@ -217,3 +217,15 @@ def test_a_password_hash_in_a_literal_file_has_no_notice(convert, tmp_path):
     (tmp_path / "web.env").write_text("HASH=$2y$10$abc\nURL=a:word@db")
 
     assert convert("env_file: web.env", "version: '3.8'") == []
+
+
+def test_a_windows_path_is_refused_unless_it_is_deployed(convert):
+    keys = "volumes: ['D:/rows:/rows']"
+    mount = {"Type": "bind", "Source": "D:/rows", "Target": "/rows"}
+    deployed = [{"TaskTemplate": {"ContainerSpec": {"Mounts": [mount]}}}]
+
+    with pytest.raises(compose.ComposeError, match="Use a named volume for data"):
+        convert(keys)
+
+    assert "Windows path D:/rows" in str(convert(keys, deployed=deployed))
+    assert convert("volumes: ['rows:/rows']", "volumes: {rows: {}}") == []

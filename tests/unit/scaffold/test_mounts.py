@@ -368,7 +368,7 @@ def test_a_data_folder_inside_another_stays_shared(repo):
     web = {"image": "x", "volumes": ["./data:/data"]}
     proxy = {"image": "nginx", "volumes": ["./data/public:/www"]}
 
-    services = repo.adapt({"web": web, "proxy": proxy}, answer("server"))
+    services = repo.adapt({"web": web, "proxy": proxy}, answer("server", "server"))
 
     assert (
         list_mounts(services["web"])["/data/public"]

@@ -62,7 +62,7 @@ class Team:
                 volumes.append(f"./{source}:{target}:{mode}")
                 self.mounts[name].append((Path(source), target, mode))
             image = {"build": "."} if is_built else {"image": "x"}
-            self.services[name] = {**image, "volumes": volumes}
+            self.services[name] = {**image, "restart": "always", "volumes": volumes}
 
     def answer(self, prompt):
         """Answer a question truthfully."""
