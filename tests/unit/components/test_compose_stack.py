@@ -314,7 +314,8 @@ def test_an_invalid_service_name_is_refused_with_file_and_line(file):
     assert sentence == (
         f"ComposeStack 'shop': {file}:2: services.my.web must have a name on the "
         "swarm of at most 63 characters "
-        "(letters, digits, '-' and '_', a letter or digit first and last); got 'shop_my.web'."
+        "(letters, digits, '-' and '_', a letter or digit first and last); got 'shop_my.web'. Rename it in all compose files. "
+        "If other services call it, add its former name to the aliases under its networks."
     )
 
 
