@@ -18,7 +18,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm import wording
+from azure_swarm import lookups, wording
 from azure_swarm.compose import (
     aliases,
     conversion,
@@ -89,6 +89,7 @@ def attach(
                 continue
             try:
                 volumes += _replace_mount(project, path, service, volume, data, specs)
+                _require_submodules(project, volume, specs)
             except errors.Refusal as refusal:
                 raise project.refuse(path, refusal.text, refusal.missing) from refusal
         service["volumes"] = volumes
@@ -122,6 +123,23 @@ def _report_windows_path(
     if all(mount.get("Source") != source for mount in existing):
         raise project.refuse(path, f"{reason}.")
     project.warn(path, reason)
+
+
+def _require_submodules(
+    project: model.Project, volume: dict[str, Any], deployed: Sequence[ApiObject]
+) -> None:
+    """Refuse a mount with an empty submodule, whose files would silently be missing."""
+    target = posixpath.normpath(volume.get("target", ""))
+    is_volume = any(target in mounts.index(spec) for spec in deployed)
+    if is_volume or pathlib.Path(volume["source"]) in project.tree:
+        return
+    source = pathlib.Path(os.path.realpath(volume["source"]))
+    for submodule in lookups.list_nearby_submodules(source):
+        overlaps = source.is_relative_to(submodule) or submodule.is_relative_to(source)
+        if overlaps and local_folders.is_unfetched(submodule):
+            raise errors.Refusal(
+                f"mounts {local_folders.describe_unfetched(submodule)}"
+            )
 
 
 def _replace_mount(

@@ -4,6 +4,7 @@ import fnmatch
 import os
 import pathlib
 import re
+import shlex
 from collections.abc import Iterator
 
 _LEFTOVERS = (
@@ -90,6 +91,19 @@ def list_ignored_folders(root: pathlib.Path) -> list[pathlib.Path]:
         if not is_leftover(folder.name) and not is_empty(folder)
         if all(map(_is_negligible, list_cloned_files(folder)))
     ]
+
+
+def is_unfetched(submodule: pathlib.Path) -> bool:
+    """True if the folder of a git submodule is missing or has no entries."""
+    return not (submodule.is_dir() and any(submodule.iterdir()))
+
+
+def describe_unfetched(submodule: pathlib.Path) -> str:
+    """Return the end of a refusal of an empty submodule, with the command that fetches it."""
+    # The command must work from any folder, and for a submodule inside another.
+    git = ["git", "-C", str(submodule.parent), "submodule", "update", "--init"]
+    command = shlex.join([*git, "--recursive", submodule.name])
+    return f"the git submodule {submodule}, which is empty. Run: {command}"
 
 
 def _is_negligible(file: pathlib.Path) -> bool:

@@ -36,12 +36,17 @@ def preview(
     logged = logging.handlers.BufferingHandler(sys.maxsize)
     logged.addFilter(lambda record: record.name == "root")
     logging.root.addHandler(logged)
+    # The commands in the warnings must name this stack. Only dev is meant for the sandbox.
+    own = hints.current()
+    cloud = own.cloud if stack == "dev" else "azure"
+    dataclasses.replace(own, stack=stack, cloud=cloud).publish()
     try:
         with contextlib.chdir(folder):
             deployed = testing.deploy(
                 stacks.main, project=name, stack=stack, settings=config
             )
     finally:
+        own.publish()
         logging.root.removeHandler(logged)
     return deployed, [record.getMessage() for record in logged.buffer]
 

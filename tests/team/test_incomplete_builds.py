@@ -165,3 +165,17 @@ def test_an_empty_submodule_that_is_not_copied_is_harmless(runner_without_theme)
     runner_without_theme.code("v2")
 
     runner_without_theme.must(UP)
+
+
+@pytest.mark.parametrize("mount", ["./web/theme:/theme", "./web/theme:/theme:ro", "./web:/web:ro"])
+def test_a_mounted_submodule_is_refused_until_it_is_fetched(
+    fast_lab, runner_without_theme, mount
+):
+    runner_without_theme.compose({"app": {"image": "app:1", "volumes": [mount]}})
+
+    refusal = _flatten(runner_without_theme.run(UP))
+    command = re.search(r"mounts the git submodule .* Run: (.*? theme)\b", refusal)[1]
+    subprocess.run(f"GIT_ALLOW_PROTOCOL=file {command}", shell=True, check=True)
+
+    assert not fast_lab.machines
+    assert "git submodule" not in runner_without_theme.run("preview -s dev").text

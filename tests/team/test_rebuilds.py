@@ -67,7 +67,8 @@ def test_a_release_from_a_new_runner_keeps_the_database_running(fast_lab):
 
 def test_a_new_file_that_a_wildcard_matches_rebuilds_the_image(fast_lab):
     ada = _start(fast_lab)
-    web, db = _get_image(fast_lab, "web"), _get_image(fast_lab, "db")
+    web = _get_image(fast_lab, "web")
+    db = _get_image(fast_lab, "db")
 
     _edit(ada, "db/more.sql", "2")
 

@@ -6,7 +6,6 @@ A service stays rolled back until the source code among these files changes.
 import functools
 import os
 import pathlib
-import shlex
 from collections.abc import Sequence
 
 import pulumi
@@ -19,7 +18,13 @@ from azure_swarm.components.registry import (
     container_image,
 )
 from azure_swarm.components.swarm.variables import secret_values
-from azure_swarm.compose import build_outputs, build_reads, dockerignore, secret_texts
+from azure_swarm.compose import (
+    build_outputs,
+    build_reads,
+    dockerignore,
+    local_folders,
+    secret_texts,
+)
 from azure_swarm.releases import record
 
 _SHOWN_PATHS = 3
@@ -134,7 +139,7 @@ class BuildSources:
         `former` is the result of `list_folders` for the image that the service runs now.
         """
         for folder in build_reads.list_submodules(self._build, self._copied):
-            if not (folder.is_dir() and any(folder.iterdir())):
+            if local_folders.is_unfetched(folder):
                 raise inputs.ComponentError(self._explain_submodule(service, folder))
 
         names = [os.path.relpath(folder, self._context) for folder in former]
@@ -172,13 +177,8 @@ class BuildSources:
         )
 
     def _explain_submodule(self, service: str, folder: pathlib.Path) -> str:
-        # The command must work from any folder, and for a submodule inside another.
-        words = ["git", "-C", str(folder.parent), "submodule", "update", "--init"]
-        command = shlex.join([*words, "--recursive", folder.name])
-        text = (
-            f"The build of service '{service}' copies the git submodule {folder}, which is "
-            f"empty. Run: {command}"
-        )
+        submodule = local_folders.describe_unfetched(folder)
+        text = f"The build of service '{service}' copies {submodule}"
         name = os.path.relpath(folder, self._context)
         if not name.startswith(("../", ".")):
             text += (

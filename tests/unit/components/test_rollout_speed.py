@@ -22,7 +22,12 @@ HEALTH_CHECKS = {
 def _read_images(monkeypatch):
     def look_up(images, _access):
         return {
-            image: {"volumes": [], "workdir": "/", "healthCheck": HEALTH_CHECKS[image], "hasTriggers": False}
+            image: {
+                "volumes": [],
+                "workdir": "/",
+                "healthCheck": HEALTH_CHECKS[image],
+                "hasTriggers": False,
+            }
             for image in HEALTH_CHECKS.keys() & images
         }
 

@@ -129,7 +129,6 @@ def test_the_largest_limit_is_none(tmp_path, limit):
     [
         (f"pids_limit: {2**53 + 1}", "pids_limit must be a whole number of at most 53"),
         ("ulimits: {nofile: }", "ulimits.nofile must be a whole number or a mapping"),
-        ("build: {ulimits: {nofile: }}", "build.ulimits.nofile must be a whole number"),
         ("gpus: foo", "gpus[0] must be a whole number; got 'foo'."),
         ("env_file: [{path: }]", "env_file[0].path must be a string; got nothing."),
         ("extends: {service: }", "extends.service must be a string; got nothing."),

@@ -304,16 +304,17 @@ def test_another_server_does_not_get_the_token(clone, library, monkeypatch):
     assert set(passwords) == {""}
 
 
+def _find_first_command(job):
+    return next(one for one in job["steps"] if "azure-swarm " in one.get("run", ""))
+
+
 def test_every_job_with_a_checkout_fetches_before_it_reads_the_project(tmp_path):
     git(tmp_path, "init", "--quiet")
     jobs = yaml.safe_load(workflow.plan("github", tmp_path / "deploy")[1])["jobs"]
     del jobs["approve"]
     (step,) = yaml.safe_load(manual.read_code("docs/ci.md#fetch-submodules", "yaml"))
 
-    first_commands = [
-        next(one for one in job["steps"] if "azure-swarm " in one.get("run", ""))
-        for job in jobs.values()
-    ]
+    first_commands = list(map(_find_first_command, jobs.values()))
 
     assert first_commands == [step] * 4
     assert step["if"] == "hashFiles('.gitmodules') != ''"

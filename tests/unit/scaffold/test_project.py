@@ -118,6 +118,7 @@ def test_the_report_has_ports_prices_and_what_is_missing(first_run):
     assert report.small_prod["month"] < report.stacks["prod"]["month"] / 3
     (warning,) = report.warnings
     assert warning.startswith("Stack prod is protected, but nobody is alerted")
+    assert "notify -s prod" in warning
     (missing,) = report.missing
     assert "config set --secret --path secrets.db_password" in missing
 
