@@ -45,6 +45,7 @@ ALL = [
     DEFAULT,
     *(Engine(version, docker_version=version) for version in names.list_engines()),
 ]
+NEWEST = ALL[-1]
 
 
 def choose() -> Engine:

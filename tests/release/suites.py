@@ -5,7 +5,11 @@ import dataclasses
 from tests import engines
 
 # These files check response times in containers, so they need the CPUs for themselves.
-_ALONE = ("tests/e2e/test_automation.py", "tests/setup/test_bare_debian.py")
+_ALONE = (
+    "tests/e2e/test_automation.py",
+    "tests/setup/test_bare_debian.py",
+    "tests/setup/test_newest_engine.py",
+)
 
 
 @dataclasses.dataclass(frozen=True)
