@@ -1,0 +1,36 @@
+"""A Pulumi program that builds and pushes the images of compose.yaml, and needs no swarm."""
+
+import os
+import pathlib
+
+import pulumi
+
+from azure_swarm import compose, defaults
+from azure_swarm.components.registry import existing_registry
+from azure_swarm.components.swarm.releases import build_sources
+
+registry = existing_registry.ExistingRegistry(
+    "registry", {"server": os.environ["REGISTRY"], "account": "user:password"}
+)
+project = compose.load(
+    [pathlib.Path("compose.yaml")], "test", environment=os.environ, strict=True
+)
+model = compose.convert(project)
+# In a deployment, the swarm's provider reads from the registry that a base has no ONBUILD.
+model.image_volumes.has_triggers[os.environ["BASE"]] = False
+for service, build in model.builds.items():
+    args = {
+        "registry": registry,
+        "repository": f"test/{service}",
+        "context": str(build.context),
+        "dockerfile": build.dockerfile,
+        "dockerfile_inline": build.dockerfile_inline,
+        "build_args": build.args,
+        "target": build.target,
+        "options": build.options,
+    }
+    if platform := os.environ.get("HOST_PLATFORM"):
+        args["platform"] = platform
+    sources = build_sources.BuildSources(model, service, defaults.Defaults(3))
+    image = sources.declare(service, args, pulumi.ResourceOptions())
+    pulumi.export(service, image.reference)
