@@ -278,6 +278,12 @@ def _make_build(project: model.Project, name: str) -> Build:
                 f"other; got {place}."
             )
             raise project.refuse((*path, "additional_contexts", key), text)
+    if (build.get("network") or "default") not in ("default", "host", "none"):
+        text = (
+            "must be default, host or none, since BuildKit has no other networks; "
+            f"got {errors.show(build['network'])}."
+        )
+        raise project.refuse((*path, "network"), text)
     if build.get("dockerfile") and build.get("dockerfile_inline"):
         raise project.refuse((*path, "dockerfile_inline"), "conflicts with dockerfile.")
 

@@ -30,6 +30,7 @@ _CACHE_VARIABLE = "AZURE_SWARM_BUILD_CACHE"
 # These inputs differ between machines, or are missing in an older state. A change that matters
 # also changes a trigger, and Pulumi then gives the new build its current inputs.
 _MACHINE_INPUTS = (
+    "builder",
     "platform",
     "context",
     "dockerfile",

@@ -166,9 +166,8 @@ class RealEngine:
 
     def read_address(self) -> str:
         """Return the machine's address, at which other engines reach it."""
-        return _run(
-            "inspect", "--format", "{{.NetworkSettings.IPAddress}}", self._container
-        ).strip()
+        address = "{{.NetworkSettings.Networks.bridge.IPAddress}}"
+        return _run("inspect", "--format", address, self._container).strip()
 
     def join(self, manager: "RealEngine") -> str:
         """Leave the swarm of its own and join that of a manager, as a worker; return

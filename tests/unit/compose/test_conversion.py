@@ -90,6 +90,13 @@ def test_the_ulimits_of_a_build_are_ignored_since_they_crash_the_builder(tmp_pat
     assert [notice.key for notice in spec.warnings] == ["build.ulimits"]
 
 
+def test_a_network_that_the_builder_does_not_have_is_refused(tmp_path):
+    project = _load(tmp_path, "services: {a: {build: {network: backend}}}\n")
+
+    with pytest.raises(compose.KeyRefused, match="must be default, host or none"):
+        compose.convert(project)
+
+
 _TOKEN = "secrets: {s: {environment: TOKEN}}\nservices:\n  a: {build: {secrets: [s]}}\n"
 
 
