@@ -18,6 +18,7 @@ reads it. A file passes through the modules in this order:
 `attach_local_files`
     data_folders     turns folders for data into volumes; `local_folders` looks into them
     dockerignore     names the private files that a build would get
+    dockerfile_copies  warns of an inline Dockerfile whose original has changed
     health_checks    warns of workers that inherit a web server's `HEALTHCHECK`
     local_files      turns mounts of local files into configs
 `convert`, which `conversion` leads

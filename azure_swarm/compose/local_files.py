@@ -23,6 +23,7 @@ from azure_swarm.compose import (
     aliases,
     conversion,
     data_folders,
+    dockerfile_copies,
     dockerignore,
     env_files,
     errors,
@@ -95,6 +96,7 @@ def attach(
         service["volumes"] = volumes
     data_folders.keep_owners(project, data.values(), deployed)
     dockerignore.warn_of_private_files(project)
+    dockerfile_copies.warn_of_outdated(project)
     health_checks.warn_of_inherited(project)
     aliases.exempt_jobs(project, deployed)
 
@@ -186,10 +188,14 @@ def _replace_mount(
         if env_files.is_excused(source, project.options.environment):
             return []
         is_env_file = any(use.file == source for use in project.env_uses)
-        raise errors.Refusal(
+        text = (
             "must name a file or folder that exists, or a named volume for data; "
-            f"{source} does not exist.",
-            missing=("env_file", str(source)) if is_env_file else None,
+            f"{source} does not exist."
+        )
+        if not is_env_file and data_folders.is_for_data(volume, tree):
+            text += " For an empty folder, commit a file .gitkeep in it."
+        raise errors.Refusal(
+            text, missing=("env_file", str(source)) if is_env_file else None
         )
 
     is_file = stored.exists(source)

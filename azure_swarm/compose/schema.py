@@ -31,7 +31,8 @@ _NO_SETTING = "a swarm service has no such setting"
 _HOST_NETWORK = (
     "a service joins only the networks that it lists. For host networking, "
     "list an external network called host, and publish ports with "
-    "mode: host for the load balancer"
+    "mode: host for the load balancer. Reach the published ports of other "
+    "services at 127.0.0.1, because they can hang on the IPv6 address of localhost"
 )
 _OTHER_NAME = (
     "only the name of a service resolves; "

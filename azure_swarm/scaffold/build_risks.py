@@ -11,13 +11,13 @@ from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service, databases
 from azure_swarm.scaffold import ignores, local_mounts, review, trial
 
-_SQLITE_SETTING = (
-    r"backends\.sqlite3|adapter: *sqlite3|provider *= *\"sqlite\"|UseSqlite"
-)
+_SQLITE_SETTING = r"backends\.sqlite3|adapter: *sqlite3|provider *= *\"sqlite\"|UseSqlite|sqlite:///[^:]"
+_WITHOUT_TESTS = ("--", ":!*test*", ":!*.md")
 _SQLITE_VALUE = re.compile(r"(?i)\bsqlite|=file:")
 _BUILD_TIME_VARIABLE = re.compile(
     r"(?m)^(?:export +)?((?:VITE|NEXT_PUBLIC|REACT_APP)_\w+)"
 )
+_COPY_WITHOUT_DOTENV = re.compile(r"--exclude=[*/]*\.env\*?\s")
 _OUTPUT = re.compile(r".*/(\.next|\.nuxt|bin|build|dist|obj|packs|target)")
 _SQL_SERVERS = ("MySQL", "PostgreSQL", "SQL Server", "Oracle")
 
@@ -84,6 +84,7 @@ def _check_excluded_dotenv(
     is_copied = not build.dockerfile_inline and any(
         not one.source.parts for one in copies
     )
+    is_copied &= not _COPY_WITHOUT_DOTENV.search(dockerfiles.read_text(build))
     is_used = file.is_file() or review.find_example(file)
     if not (is_copied and is_used and file in ignores.list_private(project)):
         return
@@ -95,9 +96,14 @@ def _check_excluded_dotenv(
     is_excluded = any(file.name in lines for lines in added)
     if is_excluded and not (has_env_file or is_mounted):
         path = os.path.relpath(file, project.directory)
+        edit = f"add 'env_file: {path}' to the service"
+        if any(use.service == name for use in project.env_uses):
+            # A later entry would override the others, and an override file's entries come last.
+            place, line = project.locate(("services", name, "env_file"))
+            edit = f"make it the first entry of env_file at {place}:{line}"
         yield (
             f"The image of '{name}' no longer contains {path}. If it reads that file itself, "
-            f"add 'env_file: {path}' to the service, and run init again."
+            f"{edit}, and run init again."
         )
 
 
@@ -109,7 +115,8 @@ def _check_sqlite(
     if any(kind in _SQL_SERVERS for kind in kinds):
         return
     is_configured = any(map(_SQLITE_VALUE.search, service.environment))
-    if is_configured or ignores.ask_git(build.context, "grep", "-lIE", _SQLITE_SETTING):
+    search = ["grep", "-lIE", _SQLITE_SETTING, *_WITHOUT_TESTS]
+    if is_configured or ignores.ask_git(build.context, *search):
         targets = [mount["Target"] for mount in service.volumes]
         is_kept = any(
             target in entry for target in targets for entry in service.environment

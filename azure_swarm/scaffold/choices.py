@@ -91,7 +91,7 @@ def select_folders(
     return None
 
 
-def choose_name(given: str, file: pathlib.Path, folder: pathlib.Path) -> str:
+def choose_name(given: str, files: Sequence[pathlib.Path], folder: pathlib.Path) -> str:
     """Return the name of project and application: as given, or as Docker Compose would."""
     if given:
         if re.fullmatch(compose.STACK_NAME, given) and _make_name(given) == given:
@@ -103,10 +103,11 @@ def choose_name(given: str, file: pathlib.Path, folder: pathlib.Path) -> str:
     variables: dict[str, str] = {}
     # The loader reports an invalid file.
     with contextlib.suppress(compose.ComposeError):
-        env_files.read_dotenv(file.with_name(".env"), variables, {})
+        env_files.read_dotenv(files[0].with_name(".env"), variables, {})
     if name := variables.get(loader.PROJECT_NAME):
         return _make_name(name)
-    written = str(loader.read_files([file])[0].value.get("name") or "")
+    names = [document.value.get("name") for document in loader.read_files(files)]
+    written = str(next(filter(None, reversed(names)), ""))
     return _make_name(written if written and "$" not in written else folder.name)
 
 

@@ -52,8 +52,14 @@ def _remove_open_parts(project: compose.Project) -> None:
         is_doubtful = kinds.is_doubtful(project, name)
         if is_doubtful and kinds.suggest(project, name) is kinds.Kind.DEVELOPMENT:
             del project.services[name]
-    for mount in local_mounts.list_mounts(project):
-        project.services[mount.service]["volumes"].remove(mount.volume)
+    mounts = local_mounts.list_mounts(project)
+    writable = [mount.path for mount in mounts if mount.is_writable]
+    for mount in mounts:
+        # No answer creates a missing folder, unless another mount writes to it.
+        is_missing = mount.is_empty_in_clone and not mount.path.exists()
+        is_shared = any(local_mounts.overlap(mount.path, path) for path in writable)
+        if is_shared or not is_missing:
+            project.services[mount.service]["volumes"].remove(mount.volume)
 
 
 def create(

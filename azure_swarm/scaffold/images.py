@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from azure_swarm import compose
-from azure_swarm.compose import dockerfiles, dockerignore
+from azure_swarm.compose import dockerfile_copies, dockerfiles, dockerignore
 from azure_swarm.scaffold import override
 from azure_swarm.scaffold.override import Entry
 
@@ -80,6 +80,8 @@ def add_copies(
         paths = [os.path.relpath(folder, context), target]
         copy = f"COPY {owner}{json.dumps(paths, ensure_ascii=False)}"
         lines.append(override.escape(copy))
+    if build and not build.dockerfile_inline:
+        lines.append(override.escape(dockerfile_copies.make_mark(project, build)))
     yield Entry((*path, "dockerfile_inline"), "\n".join(lines))
 
 

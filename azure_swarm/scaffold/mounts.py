@@ -355,9 +355,10 @@ class _Rewrite:
                 continue
             path = local_mounts.show(project, file)
             if any(use.service == self._name for use in project.env_uses):
+                place, line = project.locate(("services", self._name, "env_file"))
                 self.warnings.append(
                     f"Service '{self._name}' no longer has {path}. If it reads that file "
-                    "itself, add it as the first entry of its env_file."
+                    f"itself, make it the first entry of env_file at {place}:{line}."
                 )
                 continue
             self._warn_of_overrides(file, path)

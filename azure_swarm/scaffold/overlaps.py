@@ -23,16 +23,14 @@ def adapt(
             continue
 
         paths = ", ".join(home.target for home in homes.list_written_homes(spec))
-        problem = (
-            f"Service '{key}' is down in every release, because it writes to {paths}."
-        )
+        problem = f"Service '{key}' is down during each of its updates, because it writes to {paths}."
         if update_order.has_health_check(model, key):
             _ask_for_consent(key, problem, ask, adaptation)
         else:
             adaptation.warnings.append(
-                f"{problem} To prevent that, give it a health check and the deploy label "
-                f'{overlap.LABEL}: "true", with which its old and its new version use those '
-                f"files at the same time. {overlap.RISK}"
+                f"{problem} To prevent that, give it a health check, unless its image has one, and "
+                f'the deploy label {overlap.LABEL}: "true", with which its old and its new '
+                f"version use those files at the same time. {overlap.RISK}"
             )
 
 

@@ -165,7 +165,7 @@ class _Writer:
     def _choose_new(self, given: Sequence[pathlib.Path], name: str) -> None:
         root = self._target.parent
         files = given or compose_files.choose(root, self._ask)
-        name = choices.choose_name(name, files[0], root)
+        name = choices.choose_name(name, files, root)
         self.report = Report(name, location="")
         if not given:
             self.report.warnings += compose_files.list_warnings(root, files)
@@ -290,7 +290,8 @@ class _Writer:
         if not public:
             report.warnings.append(
                 "No port is open to the internet, because no published port is clearly that "
-                f"of the website. List that port in publicPorts in {projects.FILE}."
+                "of the website. Publish that port with 'ports' in a compose file if it is "
+                f"missing there, and list it in publicPorts in {projects.FILE}."
             )
 
     def _make_compose_command(self) -> str:
@@ -367,7 +368,8 @@ class _Writer:
         if tracked := ignores.list_tracked(application.project, self._folder):
             report.warnings.append(
                 f"git tracks {', '.join(tracked)}. If there are passwords in it, change "
-                f"them, and run: {shlex.join(['git', 'rm', '--cached', *tracked])}"
+                f"them, and run: {shlex.join(['git', 'rm', '--cached', *tracked])}. "
+                "Then run init again, which prints the commands that store the values in a stack."
             )
         for stack in stack_files.STACKS:
             self._review_stack(stack)

@@ -119,10 +119,12 @@ class MissingValues:
         for use in self._project.env_uses:
             names = sorted(debug_settings.choose_replacements(use.values))
             if names and use.file in files:
+                path = os.path.relpath(use.file, self._folder)
+                option = ["--file", path] if len(self._project.env_files) > 1 else []
                 yield (
-                    f"{os.path.relpath(use.file, self._folder)} has development settings, which "
-                    f"can expose secrets: {', '.join(names)}. After you import it, change each "
-                    f"with: {self._prod.env('set', 'NAME')}"
+                    f"{path} has development settings, which can expose secrets: "
+                    f"{', '.join(names)}. After you import it, change each "
+                    f"with: {self._prod.env('set', 'NAME', *option)}"
                 )
 
     def _list_settings(self, setting: str, names: Iterable[str]) -> Iterator[str]:

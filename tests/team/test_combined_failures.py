@@ -353,3 +353,16 @@ def test_a_new_swarm_is_not_a_release(fast_lab, hosts):
     assert len(team.ada.must("releases --json").json) == 2
     assert "networks" not in team.ada.must("rollback --yes").text
     assert team.serving() == {"v1"}
+
+
+def test_a_failed_first_update_names_the_services_that_it_has_not_created(fast_lab):
+    proxy = {"image": "nginx:1", "depends_on": ["web"]}
+    ada = fast_lab.start(
+        {"web": {"build": "web"}, "proxy": proxy, "db": {"image": "a:1"}}
+    )
+    ada.code("broken")
+
+    result = ada.run("up --yes")
+
+    assert "These services have not been created yet: notes_proxy." in result.text
+    assert sorted(fast_lab.running()) == ["db", "web"]

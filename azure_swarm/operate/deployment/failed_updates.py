@@ -62,8 +62,11 @@ def _suggest_alternatives(stack: Stack, report: pulumi_cli.Report) -> None:
 
 
 def _suggest_rollback(stack: Stack) -> None:
-    """Say how to undo the changes that the failed update has left, if there are any."""
+    """Name the services that the failed update has not reached, and say how to undo it."""
     planner = rollback_plans.Planner(stack)
+    existing = release_state.index_services(stack.export)
+    if absent := [name for name in planner.record.failed if name not in existing]:
+        terminal.log(f"These services have not been created yet: {', '.join(absent)}.")
     goal = "return to the last good release"
     if remounted := planner.list_remounted(planner.record.services):
         terminal.log(

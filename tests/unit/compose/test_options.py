@@ -104,7 +104,7 @@ def test_many_equal_warnings_are_one(tmp_path):
         ("none", "to cut it off, list only a network with internal: true"),
         (
             "host",
-            "called host, and publish ports with mode: host for the load balancer",
+            "at 127.0.0.1, because they can hang on the IPv6 address of localhost",
         ),
     ],
 )

@@ -145,7 +145,7 @@ def test_a_development_setup_is_adapted(repo):
     assert "edge" not in repo.model.networks
     assert repo.draft.changes.warnings == [
         "Service 'mail' is disabled, so connections to it fail, and an nginx that names it does not start. Check these users of it: SMTP_HOST of web, web.",
-        "Service 'web' is down in every release, because it writes to /app/uploads. To prevent that, give it a health check and the deploy label azure-swarm.overlap: \"true\", with which its old and its new version use those files at the same time. That is safe for uploads, but can corrupt SQLite or a search index.",
+        "Service 'web' is down during each of its updates, because it writes to /app/uploads. To prevent that, give it a health check, unless its image has one, and the deploy label azure-swarm.overlap: \"true\", with which its old and its new version use those files at the same time. That is safe for uploads, but can corrupt SQLite or a search index.",
         "Development settings can expose secrets, or keep a service from starting. Change them in the override file before you deploy to Azure: web (DEBUG, runserver).",
     ]
 
@@ -171,7 +171,7 @@ def test_no_health_check_and_no_replica_is_guessed(repo):
 
     (warning,) = repo.draft.changes.warnings
     assert repo.draft.entries == []
-    assert warning.startswith("Service 'web' is down in every release")
+    assert warning.startswith("Service 'web' is down during each of its updates")
 
 
 def test_a_command_that_may_exit_can_become_a_job(repo):

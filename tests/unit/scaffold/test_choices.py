@@ -29,7 +29,7 @@ def test_the_name_is_made_valid(tmp_path, line, folder, name):
     file = tmp_path / "compose.yaml"
     file.write_text(f"{line}\nservices: {{}}")
 
-    assert choices.choose_name("", file, tmp_path / folder) == name
+    assert choices.choose_name("", [file], tmp_path / folder) == name
 
 
 @pytest.mark.parametrize(
@@ -39,7 +39,7 @@ def test_a_given_name_is_never_changed(tmp_path, given, example):
     with pytest.raises(
         operate.ToolError, match=f"--name must be .* '{example}'; got '{given}'"
     ):
-        choices.choose_name(given, tmp_path, tmp_path)
+        choices.choose_name(given, [], tmp_path)
 
 
 @pytest.mark.parametrize(

@@ -88,8 +88,29 @@ def test_a_dockerfile_without_the_source_code_is_extended(repo, context, copy):
 
     build = repo.model.builds["web"]
     ending = 'FROM dev\nCOPY --chown=app [".", "/app"]'
-    assert build.dockerfile_inline.strip() == f"{text.format(copy)}\n{ending}"
+    inline, _, mark = build.dockerfile_inline.strip().rpartition("\n")
+    assert inline == f"{text.format(copy)}\n{ending}"
+    assert mark.startswith("# Copied from")
     assert (build.context, build.target, build.options) == (repo.folder, "", {})
+
+
+def test_an_edit_of_the_extended_dockerfile_is_reported_until_it_is_repeated(repo):
+    repo.write({"Dockerfile": "FROM php:8.3"})
+    repo.adapt({"web": {"build": ".", "volumes": [".:/app"]}})
+    assert not _list_outdated(repo)
+
+    repo.write({"Dockerfile": "FROM php:8.4"})
+    repo.read()
+    (reason,) = _list_outdated(repo)
+    version = re.search(r"comment to (\w+)", reason)[1]
+    edited = repo.override.replace("8.3", "8.4")
+    repo.replace_override(re.sub(r"at version \w+", f"at version {version}", edited))
+
+    assert not _list_outdated(repo)
+
+
+def _list_outdated(repo):
+    return [one.reason for one in repo.model.warnings if "outdated copy" in one.reason]
     (warning,) = repo.draft.changes.warnings
     assert warning.startswith("The Dockerfile of web does not copy all files for /app")
 

@@ -30,7 +30,10 @@ def test_without_a_terminal_the_consent_is_a_comment(repo):
     services = repo.adapt({"site": site}, choices.ask_nobody, **VOLUMES)
 
     (choice,) = repo.draft.changes.open_choices
-    assert "'site' is down in every release, because it writes to /data/files" in choice
+    assert (
+        "'site' is down during each of its updates, because it writes to /data/files"
+        in choice
+    )
     assert "SQLite" in choice
     assert overlap.LABEL not in services["site"].labels
     enabled = repo.enable_suggestions()["site"]

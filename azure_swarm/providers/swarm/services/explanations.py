@@ -23,6 +23,11 @@ _RUNS_ONCE = (
     " Its tasks exit successfully. "
     "If it is a one-off job, set 'restart: \"no\"' or 'deploy.mode: replicated-job'."
 )
+# Docker Compose leaves an unhealthy container running, so a wrong check goes unnoticed there.
+_CHECK_OF_IMAGE = (
+    " The image defines this check. If the application works and the check is wrong, "
+    "replace it with 'healthcheck.test' in the compose file."
+)
 # The engine writes logfmt and quotes as Go does: like JSON, except for control
 # characters (\x1b, \a, \v).
 _LOGGED_ERROR = re.compile(r'error=("(?:[^"\\]|\\.)*"|\S+)')
@@ -121,7 +126,9 @@ async def quote_health_check(client: SwarmClient, tasks: Sequence[ApiObject]) ->
     outputs = [client.secrets.hide(check["Output"], task).strip() for check in failed]
     reasons = [output for output in outputs if output]
     reason = max(reversed(reasons), key=reasons.count, default="it gave no reason")
-    return f" Its health check failed on host '{host}': {reason[: log_quotes.LONGEST_LINE]}."
+    text = f" Its health check failed on host '{host}': {reason[: log_quotes.LONGEST_LINE]}."
+    own_check = task["Spec"].get("ContainerSpec", {}).get("Healthcheck") or {}
+    return text if own_check.get("Test") else text + _CHECK_OF_IMAGE
 
 
 def read_logged_error(line: str) -> str:

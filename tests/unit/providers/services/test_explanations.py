@@ -121,12 +121,25 @@ def test_the_health_check_explains_a_task_that_ended_without_an_error(
     task = {
         "ID": "t1",
         "NodeID": node_id,
-        "Spec": {},
+        "Spec": {"ContainerSpec": {"Healthcheck": {"Test": ["CMD", "check"]}}},
         "Status": {"State": "complete", "ContainerStatus": {"ContainerID": "c1"}},
     }
     client = SwarmClient(provider.machines, provider.managers)
 
     assert virtual_time.run(explanations.quote_health_check(client, [task])) == sentence
+
+
+def test_a_failing_check_of_the_image_comes_with_the_way_to_replace_it():
+    provider, node_id = _join("")
+    health = {"Status": "unhealthy", "Log": [{"ExitCode": 1, "Output": ""}]}
+    provider.machines.all["worker-0"].containers["c1"] = {"State": {"Health": health}}
+    status = {"State": "failed", "ContainerStatus": {"ContainerID": "c1"}}
+    task = {"ID": "t1", "NodeID": node_id, "Spec": {}, "Status": status}
+    client = SwarmClient(provider.machines, provider.managers)
+
+    text = virtual_time.run(explanations.quote_health_check(client, [task]))
+
+    assert text.endswith("replace it with 'healthcheck.test' in the compose file.")
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@
 # warned: services.a.ipc has no effect: a swarm service has no such setting.
 # warned: services.a.links has no effect: only the name of a service resolves; for another name, give that service aliases under its networks.
 # warned: services.a.mac_address has no effect: a swarm service has no such setting.
-# warned: services.a.network_mode has no effect: a service joins only the networks that it lists. For host networking, list an external network called host, and publish ports with mode: host for the load balancer.
+# warned: services.a.network_mode has no effect: a service joins only the networks that it lists. For host networking, list an external network called host, and publish ports with mode: host for the load balancer. Reach the published ports of other services at 127.0.0.1, because they can hang on the IPv6 address of localhost.
 # warned: services.a.pid has no effect: a swarm service has no such setting.
 # warned: services.a.privileged has no effect: a swarm service has no such setting; add what it needs with cap_add.
 # warned: services.a.shm_size has no effect: use a tmpfs volume at /dev/shm with a size.

@@ -1,6 +1,6 @@
 # warned: services.api.build has no effect: docker stack deploy does not build images.
 # warned: services.api.privileged has no effect: a swarm service has no such setting; add what it needs with cap_add.
-# warned: services.api.network_mode has no effect: a service joins only the networks that it lists. For host networking, list an external network called host, and publish ports with mode: host for the load balancer.
+# warned: services.api.network_mode has no effect: a service joins only the networks that it lists. For host networking, list an external network called host, and publish ports with mode: host for the load balancer. Reach the published ports of other services at 127.0.0.1, because they can hang on the IPv6 address of localhost.
 # warned: services.api.devices has no effect: a swarm service has no such setting.
 # warned: services.api.shm_size has no effect: use a tmpfs volume at /dev/shm with a size.
 # warned: services.api.ipc has no effect: a swarm service has no such setting.
