@@ -6,9 +6,20 @@ import pathlib
 import posixpath
 import re
 
-from azure_swarm.compose import build_reads, local_folders
+from azure_swarm.compose import build_reads
 
-_DISPOSABLE = ("*cache*", "tmp", "temp", "log", "logs", "*.log", "coverage", "htmlcov")
+_DISPOSABLE = [
+    "*cache*",
+    "tmp",
+    "temp",
+    "sessions",
+    "log",
+    "logs",
+    "*.log",
+    "*.pyc",
+    "coverage",
+    "htmlcov",
+]
 # Other hidden folders belong to editors and tools.
 _HIDDEN_OUTPUTS = (".next", ".nuxt", ".output", ".svelte-kit", ".yarn")
 # These programs set up the operating system, or only change existing files.
@@ -23,38 +34,27 @@ _INSTALLATION = re.compile(
 )
 
 
-def is_needed(folder: pathlib.Path) -> bool:
-    """True if a folder has files other than those of caches, logs and editors."""
-    return not _is_disposable(folder) and any(
-        is_needed(entry) if _is_folder(entry) else _is_content(entry)
-        for entry in _list_folder(folder)
-    )
-
-
-def _list_folder(folder: pathlib.Path) -> list[pathlib.Path]:
-    try:
-        return list(folder.iterdir())
-    except OSError:
-        return []
-
-
-def _is_folder(entry: pathlib.Path) -> bool:
-    return entry.is_dir() and not entry.is_symlink()
-
-
-def _is_content(file: pathlib.Path) -> bool:
-    return not (_is_disposable(file) or file.suffix == ".pyc")
-
-
-def _is_disposable(path: pathlib.Path) -> bool:
-    name = path.name.lower()
-    is_hidden = name.startswith(".") and name not in _HIDDEN_OUTPUTS
-    is_listed = any(fnmatch.fnmatchcase(name, pattern) for pattern in _DISPOSABLE)
+def is_disposable(folder: pathlib.Path) -> bool:
+    """True for the folder of a cache, of logs, or of a tool such as an editor."""
     # Python's virtual environments work only on the machine that has created them.
-    is_environment = os.path.exists(path / "pyvenv.cfg")
-    return (
-        is_hidden or is_listed or is_environment or local_folders.is_leftover(path.name)
+    return _has_disposable_name(folder.name) or os.path.exists(folder / "pyvenv.cfg")
+
+
+def is_content(file: str) -> bool:
+    """True unless a file, given from its untracked folder, is a cache, a log or hidden."""
+    return not any(map(_has_disposable_name, file.split("/")))
+
+
+def _has_disposable_name(name: str) -> bool:
+    is_hidden = name.startswith(".") and name not in _HIDDEN_OUTPUTS
+    return is_hidden or any(
+        fnmatch.fnmatchcase(name.lower(), one) for one in _DISPOSABLE
     )
+
+
+def has_packages(folder: str) -> bool:
+    """True for a folder that a package manager fills, and that is not compiled from source code."""
+    return posixpath.basename(folder) in ("node_modules", "vendor")
 
 
 def may_create(reads: build_reads.Reads, folder: str) -> bool:

@@ -119,15 +119,12 @@ class Version:
 
         A rollback from before `defaultsVersion` 3 then outlasts edits that no build reads.
         """
-        has_aliases = _ALIAS in self.code
-        if (
-            has_aliases
-            or _ALIAS not in other.code
-            or not is_same_hash(self.code, other.code)
-        ):
+        newest = other.code.partition(_ALIAS)[0]
+        if is_same_hash(self.code, newest) or not is_same_hash(self.code, other.code):
             return self
         others = self.source.split()[:-1] or [self.source]
-        return dataclasses.replace(self, source=" ".join([*others, other.code]))
+        code = join_aliases([newest, self.code])
+        return dataclasses.replace(self, source=" ".join([*others, code]))
 
     def list_changes(self, other: "Version") -> list[str]:
         """List the spec fields that differ; empty if either version has only its image recorded."""

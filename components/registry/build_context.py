@@ -77,8 +77,8 @@ def overlaps(name: str, paths: Collection[str]) -> bool:
 
 
 def is_ignored(context: pathlib.Path, dockerfile: pathlib.Path, folder: str) -> bool:
-    """True if .dockerignore excludes a folder of a build context."""
-    return folder in _read_ignored(context, dockerfile)
+    """True if .dockerignore excludes the content of a folder in a build context."""
+    return f"{folder}/any-name" in _read_ignored(context, dockerfile)
 
 
 def list_untracked(context: pathlib.Path, dockerfile: pathlib.Path) -> list[str]:
@@ -96,6 +96,17 @@ def list_untracked(context: pathlib.Path, dockerfile: pathlib.Path) -> list[str]
         if name not in tracked:
             untracked.add(name)
     return sorted(untracked)
+
+
+def list_placeholder_folders(context: pathlib.Path) -> set[str]:
+    """List the folders in which git tracks nothing but a placeholder such as .gitkeep."""
+    tracked = _list_tracked(context)
+    filled = {
+        os.path.dirname(name)
+        for name in tracked
+        if not local_folders.is_placeholder(pathlib.Path(name))
+    }
+    return set(map(os.path.dirname, tracked)) - {*filled, ""}
 
 
 def _list_tracked(folder: pathlib.Path) -> set[str]:

@@ -40,21 +40,24 @@ class BuildInputs:
             return self._hash(self.options)
         return self._hash(self._drop_cache_options(), only=self.reads)
 
-    def make_source(self, content: str, not_source: Collection[str]) -> str:
-        """Return the `Version.source`, given `hash_content` and the paths that are not code."""
-        is_whole = self.reads is None or "." in self.reads
-        has_aliases = not is_whole or self._drop_cache_options() != self.options
+    def make_source(
+        self, content: str, not_source: Collection[str], reads_build_output: bool
+    ) -> str:
+        """Return the `Version.source`, given `hash_content` and the paths that are not code.
+
+        Build output, such as a JAR, may be compiled from any source code of the context.
+        """
+        reads = (".",) if self.reads is None else self.reads
+        plain = self._drop_cache_options()
+        has_aliases = "." not in reads or plain != self.options
         aliases = self._list_whole_hashes(()) if has_aliases else []
         source = versions.join_aliases([content, *aliases])
         if not not_source:
             return source
-        # An untracked file, such as a JAR, may be compiled from any file of the context.
-        reads_only_code = self.reads is not None and not any(
-            build_context.overlaps(path, self.reads) for path in not_source
-        )
-        codes = [content] if reads_only_code else []
-        codes += self._list_whole_hashes(not_source)
-        return f"{source} {versions.join_aliases(codes or [content])}"
+        codes = self._list_whole_hashes(not_source)
+        if not codes or not ("." in reads or reads_build_output):
+            codes.insert(0, self._hash(plain, not_source, reads))
+        return f"{source} {versions.join_aliases(codes)}"
 
     def _list_whole_hashes(self, skipped: Collection[str]) -> list[str]:
         """List the hashes of the whole context, with and without the cache options."""

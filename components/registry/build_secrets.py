@@ -70,6 +70,7 @@ def warn_of_missing(secrets: Mapping[str, Secret], image: pulumi.Resource) -> No
             pulumi.warn(
                 f"The build of '{image.pulumi_resource_name}' does not receive the secret "
                 f"{key}, because neither your shell nor the stack sets {secret.variable}. "
-                "If the build needs it, export that variable.",
+                "If the build needs it, export that variable before you deploy. Once the image "
+                "is built, only a change to its files or its Dockerfile builds it again.",
                 image,
             )

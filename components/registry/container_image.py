@@ -139,6 +139,7 @@ class ContainerImage(pulumi.ComponentResource):
         *,
         not_source: Collection[str] = (),
         reads: Collection[str] | None = None,
+        reads_build_output: bool = False,
         secrets: Mapping[str, build_secrets.Secret] | None = None,
     ) -> None:
         build = _prepare_build(name, args, reads)
@@ -149,7 +150,7 @@ class ContainerImage(pulumi.ComponentResource):
         super().__init__(_TYPE, name, facts, opts)
         self.content_hash = content
         # A rollback holds until this changes; see `Version.source`.
-        self.source = build.make_source(content, not_source)
+        self.source = build.make_source(content, not_source, reads_build_output)
         if secrets and not find_pushed_digest(name, content):
             build_secrets.warn_of_missing(secrets, self)
         supply = build_secrets.Supply(secrets or {})

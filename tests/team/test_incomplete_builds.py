@@ -126,6 +126,32 @@ def test_a_clone_repairs_without_the_folder_and_the_record_still_has_it(fast_lab
     assert fast_lab.running() == {"web": "v1"}
 
 
+def test_a_folder_with_only_its_placeholder_is_refused_until_it_is_excluded(fast_lab):
+    ada = _start(fast_lab, "other/.a")
+    ada.write("web/dist/.gitignore", "*\n!.gitignore\n")
+    ada.write("web/dist/index.html", "compiled")
+    ada.commit()
+    ada.must(UP)
+    runner = _clone_next_commit(ada)
+
+    refusal = runner.run(UP)
+    _add_advised_line(refusal)
+
+    assert "was built with dist, which" in _flatten(refusal)
+    assert "add the line 'dist/*'" in _flatten(refusal)
+    runner.must(UP)
+
+
+@pytest.mark.parametrize("line", ["uploads/*", "uploads/**"])
+def test_a_folder_whose_content_is_excluded_may_be_missing(fast_lab, line):
+    ada = _start(fast_lab, "uploads/a.png")
+    ada.write("web/.dockerignore", line)
+    ada.commit()
+
+    assert "no RUN step" not in _flatten(ada.must(UP))
+    _clone_next_commit(ada).must(UP)
+
+
 @pytest.fixture
 def runner_without_theme(fast_lab):
     ada = fast_lab.start({"web": WEB})
@@ -167,7 +193,9 @@ def test_an_empty_submodule_that_is_not_copied_is_harmless(runner_without_theme)
     runner_without_theme.must(UP)
 
 
-@pytest.mark.parametrize("mount", ["./web/theme:/theme", "./web/theme:/theme:ro", "./web:/web:ro"])
+@pytest.mark.parametrize(
+    "mount", ["./web/theme:/theme", "./web/theme:/theme:ro", "./web:/web:ro"]
+)
 def test_a_mounted_submodule_is_refused_until_it_is_fetched(
     fast_lab, runner_without_theme, mount
 ):

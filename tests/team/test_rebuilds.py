@@ -110,6 +110,22 @@ def test_only_a_file_that_the_build_reads_ends_a_rollback(fast_lab):
     assert fast_lab.running("test")["web"] == "v3"
 
 
+@pytest.mark.parametrize("untracked", ["web/node_modules/a.js", "web/debug.txt"])
+def test_a_laptops_untracked_file_and_an_unrelated_commit_end_no_rollback(
+    fast_lab, untracked
+):
+    ada = _start(fast_lab)
+    ada.write(".gitignore", "node_modules\ndebug.txt\n")
+    _edit(ada, "web/Dockerfile", "FROM base:1\nCOPY version web /\n")
+    _release(ada, "v2")
+    ada.must("rollback -s test --yes")
+
+    ada.write(untracked, "local")
+    _edit(ada, "db/init.sql", "2")
+
+    assert fast_lab.running("test")["web"] == "v1"
+
+
 def test_a_fix_ends_the_rollback_of_an_image_that_copies_a_compiled_file(fast_lab):
     files = {"main.java": "1", ".gitignore": "/version\n", "version": "v1"}
     ada = fast_lab.start({"web": SERVICES["web"]}, files, ["test"])
@@ -125,8 +141,11 @@ def test_a_fix_ends_the_rollback_of_an_image_that_copies_a_compiled_file(fast_la
     assert fast_lab.running("test")["web"] == "v3"
 
 
-def test_a_rollback_outlasts_raising_the_version_and_a_later_edit(fast_lab):
+@pytest.mark.parametrize("has_cache", [False, True])
+def test_a_rollback_outlasts_raising_the_version_and_a_later_edit(fast_lab, has_cache):
     ada = _start(fast_lab, "2")
+    if has_cache:
+        _with_cache(ada)
     _release(ada, "v2")
     ada.must("rollback -s test --yes")
     image = _get_image(fast_lab, "db")

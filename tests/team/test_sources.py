@@ -44,6 +44,7 @@ def test_a_compose_file_in_the_build_context_does_not_end_a_rollback(fast_lab):
 @pytest.mark.long
 def test_excluding_untracked_files_as_advised_makes_machines_agree(fast_lab):
     ada = fast_lab.start({"web": WEB}, {".gitignore": "cache/\n"})
+    ada.write("web/Dockerfile", "FROM scratch\nCOPY . /\n")
     ada.write("web/cache/pages/index.html", "local")
     warned = ada.must("up --yes")
     ada.write("web/.dockerignore", "cache\n")

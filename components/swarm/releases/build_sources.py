@@ -78,6 +78,7 @@ class BuildSources:
             opts,
             not_source=skipped,
             reads=self.hashed_paths,
+            reads_build_output=self._reads_build_output(),
             secrets=secrets,
         )
         if stack_hints.is_deploying_to_azure():
@@ -93,14 +94,37 @@ class BuildSources:
 
     def list_folders(self) -> list[str]:
         """List the untracked folders that the image may need, from the project's folder."""
-        return [os.path.relpath(self._context / name) for name in self._list_needed()]
+        return [os.path.relpath(self._context / name) for name in self._needed]
 
-    def _list_needed(self) -> list[str]:
-        return [
-            name
-            for name in self._untracked
-            if self._is_read(name) and build_outputs.is_needed(self._context / name)
+    @functools.cached_property
+    def _needed(self) -> list[str]:
+        """The folders whose files the build reads and a clone does not have."""
+        read = list(filter(self._is_read, self._untracked))
+        kept = build_context.list_placeholder_folders(self._context) if read else set()
+        parents = kept & set(map(os.path.dirname, read))
+        others = {name for name in read if os.path.dirname(name) not in parents}
+        return sorted(filter(self._has_content, parents | others))
+
+    def _has_content(self, name: str) -> bool:
+        """True if the builder gets files from a folder, other than caches and the like."""
+        folder = self._context / name
+        if not folder.is_dir() or build_outputs.is_disposable(folder):
+            return False
+        files = build_context.list_files(self._context, self._dockerfile, (), [name])
+        return folder.is_symlink() or any(
+            build_outputs.is_content(file.removeprefix(f"{name}/")) for file in files
+        )
+
+    def _reads_build_output(self) -> bool:
+        """True if the build reads untracked files that seem to be compiled, such as a JAR."""
+        paths = [
+            path for path in self._reads.paths if not build_outputs.has_packages(path)
         ]
+        is_named = any(build_context.is_within(path, self._untracked) for path in paths)
+        return is_named or any(
+            not (build_outputs.has_packages(name) or self._may_create(name))
+            for name in self._needed
+        )
 
     def _is_read(self, name: str) -> bool:
         return build_context.overlaps(name, self._copied)
@@ -110,7 +134,7 @@ class BuildSources:
 
     def _warn_of_untracked(self, image: pulumi.Resource) -> None:
         title = image.pulumi_resource_name
-        essential = [name for name in self._list_needed() if not self._may_create(name)]
+        essential = [name for name in self._needed if not self._may_create(name)]
         if essential:
             pulumi.warn(
                 f"The image of '{title}' contains {_join(essential)}, which git does not track "
@@ -123,7 +147,8 @@ class BuildSources:
         others = [
             name
             for name in self._untracked
-            if name not in essential and build_context.overlaps(name, hashed)
+            if not build_context.is_within(name, essential)
+            and build_context.overlaps(name, hashed)
         ]
         if others:
             pulumi.warn(
@@ -173,7 +198,7 @@ class BuildSources:
             is_expected
             and self._is_read(name)
             and not build_context.is_ignored(self._context, self._dockerfile, name)
-            and not build_outputs.is_needed(folder)
+            and not self._has_content(name)
         )
 
     def _explain_submodule(self, service: str, folder: pathlib.Path) -> str:
@@ -188,8 +213,13 @@ class BuildSources:
 
     def _advise_exclusion(self, names: Sequence[str]) -> str:
         file = dockerignore.find_file(self._context, self._dockerfile)
-        lines = ", ".join(f"'{dockerignore.escape(name)}'" for name in names)
+        lines = ", ".join(f"'{self._make_pattern(name)}'" for name in names)
         return f"add the {'line' if len(names) == 1 else 'lines'} {lines} to {file}"
+
+    def _make_pattern(self, name: str) -> str:
+        """Return the line that excludes a folder, or only its content if a clone has files there."""
+        is_kept = name in build_context.list_placeholder_folders(self._context)
+        return dockerignore.escape(name) + ("/*" if is_kept else "")
 
 
 def list_settings(context: pathlib.Path, files: Sequence[pathlib.Path]) -> set[str]:

@@ -18,14 +18,17 @@ from azure_swarm.compose import build_outputs, build_reads, conversion
         ("old_package/__pycache__/a.pyc", False),
         ("uploads/.DS_Store", False),
         ("env/pyvenv.cfg", False),
-        ("notes.txt", False),
     ],
 )
 def test_caches_and_editor_files_are_not_needed(tmp_path, file, is_needed):
     (tmp_path / file).parent.mkdir(parents=True, exist_ok=True)
     (tmp_path / file).write_text("content")
 
-    assert build_outputs.is_needed(tmp_path / file.partition("/")[0]) == is_needed
+    folder, _, inner = file.partition("/")
+
+    is_disposable = build_outputs.is_disposable(tmp_path / folder)
+
+    assert (not is_disposable and build_outputs.is_content(inner)) == is_needed
 
 
 @pytest.mark.parametrize(
