@@ -23,7 +23,10 @@ def adapt(
             continue
 
         paths = ", ".join(home.target for home in homes.list_written_homes(spec))
-        problem = f"Service '{key}' is down during each of its updates, because it writes to {paths}."
+        problem = (
+            f"Service '{key}' is down during each of its updates, "
+            f"because it writes to {paths}."
+        )
         if update_order.has_health_check(model, key):
             _ask_for_consent(key, problem, ask, adaptation)
         else:

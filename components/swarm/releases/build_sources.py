@@ -217,7 +217,7 @@ class BuildSources:
         return f"add the {'line' if len(names) == 1 else 'lines'} {lines} to {file}"
 
     def _make_pattern(self, name: str) -> str:
-        """Return the line that excludes a folder, or only its content if a clone has files there."""
+        """Return the line that excludes a folder, or only its content if it has a placeholder."""
         is_kept = name in build_context.list_placeholder_folders(self._context)
         return dockerignore.escape(name) + ("/*" if is_kept else "")
 

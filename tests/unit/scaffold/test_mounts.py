@@ -92,6 +92,8 @@ def test_a_dockerfile_without_the_source_code_is_extended(repo, context, copy):
     assert inline == f"{text.format(copy)}\n{ending}"
     assert mark.startswith("# Copied from")
     assert (build.context, build.target, build.options) == (repo.folder, "", {})
+    (warning,) = repo.draft.changes.warnings
+    assert warning.startswith("The Dockerfile of web does not copy all files for /app")
 
 
 def test_an_edit_of_the_extended_dockerfile_is_reported_until_it_is_repeated(repo):
@@ -111,8 +113,6 @@ def test_an_edit_of_the_extended_dockerfile_is_reported_until_it_is_repeated(rep
 
 def _list_outdated(repo):
     return [one.reason for one in repo.model.warnings if "outdated copy" in one.reason]
-    (warning,) = repo.draft.changes.warnings
-    assert warning.startswith("The Dockerfile of web does not copy all files for /app")
 
 
 def test_each_uploads_folder_gets_a_volume_and_keeps_its_files_out_of_the_image(repo):
