@@ -34,12 +34,13 @@ from azure_swarm.compose import (
     sections,
     short_syntax,
 )
-from azure_swarm.engine_api import ApiObject, mounts
+from azure_swarm.engine_api import ApiObject, Service, mounts
 
 MOST_FILES = 50
 _NAME_LENGTH = 12
 # A key may follow its certificate in the same file.
 _PRIVATE_KEY = re.compile(rb"^-----BEGIN [A-Z0-9 ]*PRIVATE KEY", re.MULTILINE)
+_FIRST_START_SCRIPTS = "/docker-entrypoint-initdb.d/"
 _ADD_READ_ONLY = "add :ro (read_only: true in the long form)"
 _USE_IMAGE = (
     "let the service's Dockerfile COPY the files into the image, and remove the mount. "
@@ -225,6 +226,7 @@ def _replace_mount(
         key = _declare_config(project, file)
         configs.append({"source": key, "target": target, "mode": mode})
     service["configs"] = [*service.get("configs", []), *configs]
+    _warn_of_late_scripts(project, path, configs, deployed)
 
     if keys := [file for file in files if _has_private_key(project, file)]:
         reason = (
@@ -238,6 +240,28 @@ def _replace_mount(
         return []
     folder = {"type": "tmpfs", "target": volume["target"], "place": volume["place"]}
     return [folder | {"read_only": not is_writable}]
+
+
+def _warn_of_late_scripts(
+    project: model.Project,
+    path: errors.Path,
+    configs: Sequence[Mapping[str, Any]],
+    deployed: Sequence[ApiObject],
+) -> None:
+    """Warn if a deployed database gets new files that it would run only at its first start."""
+    known = {one["File"]["Name"] for spec in deployed for one in Service(spec).configs}
+    added = [
+        target.removeprefix(_FIRST_START_SCRIPTS)
+        for target in (config["target"] for config in configs)
+        if target.startswith(_FIRST_START_SCRIPTS) and target not in known
+    ]
+    if deployed and added:
+        reason = (
+            f"adds {', '.join(added)}, which restarts the database. It runs such files only "
+            "while its volume is empty. To avoid the restart, move the new files out of this "
+            "mount, and apply them with a migration job"
+        )
+        project.warn(path, reason)
 
 
 def _has_writable_tmpfs(spec: ApiObject, target: str) -> bool:

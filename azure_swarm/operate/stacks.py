@@ -336,8 +336,9 @@ class Stack:
         if deployed := state.count_deployed(self.export):
             rest = messages.count(deployed, "resource")
             return (
-                f"The last 'up' of stack {self.name} did not finish and left {rest}. "
-                f"Run {up} to continue, or '{commands.make('down')}' to clean up."
+                f"The last 'up' of stack {self.name} has not finished, and has created {rest}. "
+                f"Unless it is still running, run {up} to continue, "
+                f"or '{commands.make('down')}' to clean up."
             )
         if self.cloud.is_real:
             backend = backends.describe(self.project)

@@ -581,3 +581,20 @@ def test_an_edit_that_was_committed_after_an_older_update_is_not_refused(
     ada.commit()
 
     assert "Nothing changed." in ada.must(KEEP).text
+
+
+def test_a_script_that_a_deployed_database_would_not_run_is_reported(fast_lab):
+    db = {"image": "postgres:17", "volumes": ["./db:/docker-entrypoint-initdb.d:ro"]}
+    ada = fast_lab.start({"db": db}, {"db/1.sql": "SELECT 1;"})
+    first = ada.must("up --yes")
+    tasks = fast_lab.tasks("notes_db")
+    ada.write("db/2.sql", "SELECT 2;")
+    ada.commit()
+
+    preview = ada.must("preview")
+    ada.git("mv", "db/2.sql", "2.sql")
+    ada.must("up --yes")
+
+    assert "restarts the database" not in first.text
+    assert "adds 2.sql, which restarts the database" in preview.text
+    assert fast_lab.tasks("notes_db") == tasks

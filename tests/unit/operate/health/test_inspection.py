@@ -515,7 +515,7 @@ def test_a_jump_host_is_probed_alone(answer, error, monkeypatch):
 def test_without_outputs_there_is_no_observation(machines):
     with pytest.raises(
         operate.ToolError,
-        match=r"The last 'up' of stack dev did not finish and left 1 resource\. ",
+        match=r"The last 'up' of stack dev has not finished, and has created 1 resource\. ",
     ):
         inspection.observe(
             open_stack(

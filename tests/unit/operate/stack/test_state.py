@@ -120,8 +120,8 @@ def test_an_unfinished_up_is_explained_by_its_resources():
     export = make_export(*map(make_resource, (*virtual, "a:b:C", "d:e:F")))
 
     assert open_state(export).explain_absence() == (
-        "The last 'up' of stack dev did not finish and left 2 resources. "
-        f"Run {UP} to continue, or 'make down' to clean up."
+        "The last 'up' of stack dev has not finished, and has created 2 resources. "
+        f"Unless it is still running, run {UP} to continue, or 'make down' to clean up."
     )
 
 
