@@ -4,6 +4,7 @@ Docker Compose resolves a `container_name` and the alias in `links`. A swarm res
 service names and network aliases.
 """
 
+import collections
 import contextlib
 import dataclasses
 import itertools
@@ -57,10 +58,11 @@ def _has_alias(spec: Service, alias: str) -> bool:
 
 def add_container_names(project: model.Project) -> None:
     """Make each container name an alias on the project's own networks, or warn."""
+    owners = _count_owners(project)
     for name, service in project.services.items():
         container = _get_container_name(service)
         keys = _list_networks_without_name(project, name)
-        is_shared = container.lower() in _list_other_names(project, name)
+        is_shared = owners[container.lower()] > 1
         if keys and not is_shared and project.options.rules.resolves_container_names:
             # Services that extend each other share these mappings.
             networks = dict(service.get("networks", {}))
@@ -109,15 +111,13 @@ def _list_names(project: model.Project, name: str) -> set[str]:
     return {one.lower() for one in names}
 
 
-def _list_other_names(project: model.Project, name: str) -> set[str]:
-    """List the names of all other services, including container names and hostnames."""
-    names = set()
-    for other, service in project.services.items():
-        if other != name:
-            names |= _list_names(project, other)
-            names.add(_get_container_name(service).lower())
-            names.add(service.get("hostname", "").lower())
-    return names
+def _count_owners(project: model.Project) -> collections.Counter[str]:
+    """Count the services that have each name, including container names and hostnames."""
+    owners = collections.Counter[str]()
+    for name, service in project.services.items():
+        others = [_get_container_name(service), service.get("hostname", "")]
+        owners.update(_list_names(project, name) | set(map(str.lower, others)))
+    return owners
 
 
 def list_missing(project: model.Project) -> dict[str, list[str]]:

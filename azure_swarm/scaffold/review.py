@@ -39,14 +39,13 @@ def preview(
     # The commands in the warnings must name this stack. Only dev is meant for the sandbox.
     own = hints.current()
     cloud = own.cloud if stack == "dev" else "azure"
-    dataclasses.replace(own, stack=stack, cloud=cloud).publish()
+    commands = dataclasses.replace(own, stack=stack, cloud=cloud)
     try:
-        with contextlib.chdir(folder):
+        with contextlib.chdir(folder), commands.publish_temporarily():
             deployed = testing.deploy(
                 stacks.main, project=name, stack=stack, settings=config
             )
     finally:
-        own.publish()
         logging.root.removeHandler(logged)
     return deployed, [record.getMessage() for record in logged.buffer]
 

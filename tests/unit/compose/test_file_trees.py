@@ -111,7 +111,9 @@ def test_an_application_has_equal_specs_after_it_was_stored(tmp_path, file):
     )
     for name in _IGNORED_FILES:
         (folder / name).write_text("A=1")
-    required = re.findall(r"\$\{(\w+):\?", (folder / file.name).read_text())
+    text = (folder / file.name).read_text()
+    required = re.findall(r"\$\{(\w+):\?", text)
+    required += re.findall(r"\{environment: (\w+)\}", text)
     variables = dict.fromkeys(required, "value")
 
     _compare(

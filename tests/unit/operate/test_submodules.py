@@ -7,6 +7,7 @@ import json
 import os
 import subprocess
 import threading
+from unittest import mock
 
 import pytest
 import yaml
@@ -95,7 +96,9 @@ def clone(tmp_path, library, monkeypatch):
 
 
 def fetch():
-    return cli.main(["ci", "fetch-submodules"], cli.Caller("azure-swarm"))
+    # The command sets environment variables, which must not reach later tests.
+    with mock.patch.dict(os.environ):
+        return cli.main(["ci", "fetch-submodules"], cli.Caller("azure-swarm"))
 
 
 def list_fetched():
