@@ -250,9 +250,10 @@ def _warn_of_late_scripts(
 ) -> None:
     """Warn if a deployed database gets new files that it would run only at its first start."""
     known = {one["File"]["Name"] for spec in deployed for one in Service(spec).configs}
+    targets = [config["target"] for config in configs]
     added = [
         target.removeprefix(_FIRST_START_SCRIPTS)
-        for target in (config["target"] for config in configs)
+        for target in targets
         if target.startswith(_FIRST_START_SCRIPTS) and target not in known
     ]
     if deployed and added:

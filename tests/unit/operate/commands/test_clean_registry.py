@@ -302,7 +302,7 @@ def test_a_registry_that_is_half_deployed_needs_another_up():
         states.make_resource("azure-native:containerregistry:Registry"),
     )
 
-    with pytest.raises(operate.ToolError, match="did not finish"):
+    with pytest.raises(operate.ToolError, match="has not finished"):
         clean_registry.run(open_stack(pulumi), "30", _NOW)
 
 

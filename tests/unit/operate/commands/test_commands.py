@@ -62,7 +62,7 @@ PROVIDER = {
 BLOCKED = "The jump host at 20.1.2.3:22 does not respond (no answer within 15 s)"
 UP = "up --exec-agent=azure-swarm --continue-on-error"
 NO_BUILDS = "--exclude=**:RemoteImage::*-build"
-UNFINISHED = "The last 'up' of stack dev did not finish"
+UNFINISHED = "The last 'up' of stack dev has not finished"
 HOST_URN = (
     "urn:pulumi:dev::azure-swarm::azure-swarm:components:ContainerHost$"
     "azure-native:compute:VirtualMachine::"
@@ -341,7 +341,9 @@ def test_a_refresh_continues_if_it_is_forced_or_the_hosts_are_reachable(
     ids=["url", "status", "audit", "reboot"],
 )
 def test_an_unfinished_up_is_explained(show):
-    with pytest.raises(operate.ToolError, match=rf"{UNFINISHED} and left 1 resource\."):
+    with pytest.raises(
+        operate.ToolError, match=rf"{UNFINISHED}, and has created 1 resource\."
+    ):
         show(make_pulumi(make_export(MACHINE), outputs={}))
 
 

@@ -148,7 +148,7 @@ def test_pending_creates_count_as_resources():
 
     stack = open_state({"deployment": {"pending_operations": operations}})
 
-    assert "left 1 resource." in stack.explain_absence()
+    assert "has created 1 resource." in stack.explain_absence()
 
 
 def test_a_state_that_lost_the_swarm_is_explained_by_the_outputs():
