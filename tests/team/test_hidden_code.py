@@ -268,9 +268,9 @@ def test_a_removed_service_does_not_return_with_its_old_code(fast_lab):
 
 @pytest.mark.long
 def test_files_that_only_a_command_writes_cause_a_warning(fast_lab):
-    ada = _deploy(
-        fast_lab, "FROM scratch\nWORKDIR /app\nRUN git clone a .\nVOLUME /app\n"
-    )
+    dockerfile = "FROM scratch\nWORKDIR /app\nRUN git clone -b v1 a .\nVOLUME /app\n"
+    ada = _deploy(fast_lab, dockerfile)
+    ada.write("web/Dockerfile", dockerfile.replace("v1", "v2"))
     _change(ada, "v2")
 
     assert _SEEDS in ada.must(UP).text
