@@ -263,8 +263,8 @@ def test_a_rollback_holds_after_an_earlier_one_was_lifted(ada, number):
 @pytest.mark.long
 def test_lifting_one_service_leaves_the_rollback_of_another_source(pair):
     pair.code("v2", "api")
-    # Identical build contexts would be one source.
-    pair.write("api/routes.py", "")
+    # Builds that read identical files would be one source.
+    pair.write("api/Dockerfile", "FROM scratch\nCOPY version /api/\n")
     pair.release("v2")
     pair.must("rollback --yes")
 
