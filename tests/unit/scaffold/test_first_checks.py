@@ -132,3 +132,16 @@ def test_a_dotenv_that_the_dockerfile_excludes_is_not_missed(repo, monkeypatch):
     report = init(repo, monkeypatch, {"web": BUILT}, "swedencentral")
 
     assert "no longer contains" not in str(report.warnings)
+
+
+def test_a_port_opens_after_it_is_published_and_listed_as_advised(repo, monkeypatch):
+    closed = init(repo, monkeypatch, {"web": {"build": "."}}, "swedencentral")
+    settings = repo.folder / "deploy/Pulumi.yaml"
+    content = yaml.safe_load(settings.read_text())
+    content["config"]["publicPorts"] = {"value": [80]}
+    settings.write_text(yaml.safe_dump(content))
+
+    opened = init(repo, monkeypatch, {"web": BUILT})
+
+    assert "Publish that port with 'ports'" in str(closed.warnings)
+    assert opened.entry_points == ["80/tcp of web"]
