@@ -4,12 +4,10 @@ After `make status`, a hint says `make up STACK=prod`; after `azure-swarm status
 says `azure-swarm up -s prod`. This module needs the standard library only.
 """
 
-import contextlib
 import dataclasses
 import json
 import os
 import pathlib
-from collections.abc import Iterator
 
 MAKE = "make"
 SCRIPT = "azure-swarm"
@@ -103,19 +101,11 @@ class Hints:
 
     def publish(self) -> None:
         """Let `current` return these hints, here and in the processes that start later."""
-        os.environ[VARIABLE] = json.dumps(dataclasses.asdict(self))
+        os.environ[VARIABLE] = self.to_json()
 
-    @contextlib.contextmanager
-    def publish_temporarily(self) -> Iterator[None]:
-        """Let `current` return these hints inside a `with` block."""
-        earlier = os.environ.get(VARIABLE)
-        self.publish()
-        try:
-            yield
-        finally:
-            del os.environ[VARIABLE]
-            if earlier is not None:
-                os.environ[VARIABLE] = earlier
+    def to_json(self) -> str:
+        """Return these hints as the value of `VARIABLE`."""
+        return json.dumps(dataclasses.asdict(self))
 
 
 def current() -> Hints:

@@ -15,10 +15,9 @@ from tests import engines, waiting
 from tests.sandbox import docker
 
 LABEL = "azure-swarm.tests=private-engine"
-# Without --privileged Docker mounts these file systems read-only. "bind" changes only this
-# mount, and not the hierarchy that all containers share. The engine stops after an hour in
-# case the test is killed.
-_START = """
+# Lets an engine run inside a container. Without --privileged Docker mounts these file systems
+# read-only. "bind" changes only this mount, and not the hierarchy that all containers share.
+PREPARE_NESTING = """
 for mount in /sys /proc/sys $(awk '$2 ~ "^/sys/fs/cgroup" { print $2 }' /proc/mounts); do
     mount -o remount,bind,rw "$mount" 2>/dev/null
 done
@@ -28,6 +27,9 @@ if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
     xargs -rn1 </sys/fs/cgroup/cgroup.procs >/sys/fs/cgroup/machine/cgroup.procs 2>/dev/null
     sed 's/[^ ][^ ]*/+&/g' /sys/fs/cgroup/cgroup.controllers >/sys/fs/cgroup/cgroup.subtree_control
 fi
+"""
+# The engine stops after an hour in case the test is killed.
+_START = f"""{PREPARE_NESTING}
 exec timeout 3600 dockerd --host unix:///var/run/docker.sock --host unix:///outside/docker.sock \\
     --group "$(stat --format %g /outside)"
 """

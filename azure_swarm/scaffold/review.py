@@ -18,7 +18,7 @@ from azure_swarm.arm import costs, sizes
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.components.swarm.variables import untracked_files
 from azure_swarm.compose import debug_settings, env_sources, local_folders
-from azure_swarm.operate import settings_files
+from azure_swarm.operate import process_variables, settings_files
 from azure_swarm.scaffold import ignores, trial
 
 _EXAMPLE = re.compile(r".*[._-](example|sample|dist|template)")
@@ -41,7 +41,10 @@ def preview(
     cloud = own.cloud if stack == "dev" else "azure"
     commands = dataclasses.replace(own, stack=stack, cloud=cloud)
     try:
-        with contextlib.chdir(folder), commands.publish_temporarily():
+        with (
+            contextlib.chdir(folder),
+            process_variables.set_temporarily(hints.VARIABLE, commands.to_json()),
+        ):
             deployed = testing.deploy(
                 stacks.main, project=name, stack=stack, settings=config
             )

@@ -17,6 +17,7 @@ import pytest
 
 from azure_swarm.sandbox import disks, machines
 from azure_swarm.sandbox.images import names
+from tests import private_engine
 
 pytestmark = pytest.mark.long
 
@@ -30,20 +31,10 @@ LABEL = "azure-swarm.setup-test"
 PROXIES = ["http_proxy", "https_proxy", "no_proxy"]
 PASSED_ON = [*PROXIES, *(name.upper() for name in PROXIES), "PIP_INDEX_URL", "GOPROXY"]
 TRUST = ("SSL_CERT_FILE", "PIP_CERT")
-# Without --privileged Docker mounts these file systems read-only; "bind" changes this
-# mount and not the hierarchy that all containers share. The machine stops after an hour
-# in case the test is killed.
-START = """
-mkdir /etc/docker && echo '{"data-root": "/srv/docker"}' >/etc/docker/daemon.json
-for mount in /sys /proc/sys $(awk '$2 ~ "^/sys/fs/cgroup" { print $2 }' /proc/mounts); do
-    mount -o remount,bind,rw "$mount" 2>/dev/null
-done
-if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
-    # On cgroup v2 a group that contains processes cannot delegate controllers to containers.
-    mkdir /sys/fs/cgroup/machine
-    xargs -rn1 </sys/fs/cgroup/cgroup.procs >/sys/fs/cgroup/machine/cgroup.procs 2>/dev/null
-    sed 's/[^ ][^ ]*/+&/g' /sys/fs/cgroup/cgroup.controllers >/sys/fs/cgroup/cgroup.subtree_control
-fi
+# The machine stops after an hour in case the test is killed.
+START = f"""
+mkdir /etc/docker && echo '{{"data-root": "/srv/docker"}}' >/etc/docker/daemon.json
+{private_engine.PREPARE_NESTING}
 exec sleep 3600
 """
 # Obstacles: a path with spaces, a user without a home, a used address range, used ports

@@ -1,14 +1,12 @@
 """Brings the stacks into the workflow's backend, and their passphrases into its key vault."""
 
-import contextlib
 import os
 import re
 import secrets
-from collections.abc import Iterator
 from typing import Any
 
 from azure_swarm import operate, user_files
-from azure_swarm.operate import projects, settings_files, terminal
+from azure_swarm.operate import process_variables, projects, settings_files, terminal
 from azure_swarm.operate.ci import access
 from azure_swarm.operate.programs import az
 from azure_swarm.operate.releases import promotion
@@ -20,23 +18,11 @@ _OTHER_PROVIDER = re.compile(rb"^secretsprovider: (?!passphrase)", re.MULTILINE)
 _MOVABLE = ("azblob://", "file://", "gs://", "s3://")
 
 
-@contextlib.contextmanager
-def _set_variable(name: str, value: str) -> Iterator[None]:
-    before = os.environ.get(name)
-    os.environ[name] = value
-    try:
-        yield
-    finally:
-        del os.environ[name]
-        if before is not None:
-            os.environ[name] = before
-
-
 def export_all(project: projects.Project, url: str) -> dict[str, Any]:
     """Return the encrypted state of each of the project's stacks in a backend."""
     if not url:
         return {}
-    with _set_variable(backends.VARIABLE, url):
+    with process_variables.set_temporarily(backends.VARIABLE, url):
         pulumi = pulumi_cli.Cli("test", project.name)
         names = pulumi.list_stacks()
         return {name: pulumi.open_other(name).read("stack", "export") for name in names}
@@ -98,7 +84,7 @@ def ask_for_passphrases(
 
 def _check_passphrase(project: projects.Project, stack: str, text: str) -> bool:
     try:
-        with _set_variable(passphrase.make_variable(stack), text):
+        with process_variables.set_temporarily(passphrase.make_variable(stack), text):
             _decrypt(project, stack)
     except operate.ToolError as error:
         if passphrase.INCORRECT not in str(error):
@@ -136,7 +122,9 @@ def move(
         if stack in copies and copied == state.list_entries(export):
             continue
         pulumi = pulumi_cli.Cli(stack, project.name)
-        with _set_variable(passphrase.make_variable(stack), passphrases[stack]):
+        with process_variables.set_temporarily(
+            passphrase.make_variable(stack), passphrases[stack]
+        ):
             if stack not in copies:
                 pulumi.write_text("", "stack", "init", "--no-select")
             pulumi.write(export, "stack", "import")
@@ -166,7 +154,9 @@ def separate_passphrases(
             options = (f"--vault-name={vault}", f"--name={stack}", "--file=/dev/stdin")
             az("keyvault", "secret", "set", *options, stdin=wanted)
         if stack not in current:
-            with _set_variable(passphrase.make_variable(stack), wanted):
+            with process_variables.set_temporarily(
+                passphrase.make_variable(stack), wanted
+            ):
                 pulumi = pulumi_cli.Cli(stack, project.name)
                 pulumi.write_text("", "stack", "init", "--no-select")
             terminal.log(f"Created stack {stack}.")
@@ -192,7 +182,7 @@ def _change_passphrase(
     before = file.read_bytes()
     pulumi = pulumi_cli.Cli(stack, project.name)
     try:
-        with _set_variable(passphrase.make_variable(stack), old):
+        with process_variables.set_temporarily(passphrase.make_variable(stack), old):
             pulumi.write_text(
                 f"{new}\n", "stack", "change-secrets-provider", "passphrase"
             )

@@ -55,6 +55,22 @@ class BuildSources:
     def _untracked(self) -> list[str]:
         return build_context.list_untracked(self._context, self._dockerfile)
 
+    def make_args(
+        self, registry: container_image.Registry, repository: str
+    ) -> container_image.ContainerImageArgs:
+        """Return the arguments of a `ContainerImage` that builds these files."""
+        build = self._build
+        return {
+            "registry": registry,
+            "repository": repository,
+            "context": str(build.context),
+            "dockerfile": build.dockerfile,
+            "dockerfile_inline": build.dockerfile_inline,
+            "build_args": build.args,
+            "target": build.target,
+            "options": build.options,
+        }
+
     def declare(
         self,
         name: str,

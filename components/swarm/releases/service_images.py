@@ -300,17 +300,9 @@ class ServiceImages:
     def _build(self, service: str) -> Requested:
         """Build the image of a service, unless the user keeps the running images."""
         name = self._make_name(service)
-        build = self._model.builds[service]
-        args: container_image.ContainerImageArgs = {
-            "registry": self._args["registry"],
-            "repository": names.make_repository(self._name, service),
-            "context": str(build.context),
-            "dockerfile": build.dockerfile,
-            "dockerfile_inline": build.dockerfile_inline,
-            "build_args": build.args,
-            "target": build.target,
-            "options": build.options,
-        }
+        files = build_sources.BuildSources(self._model, service, self._cluster.defaults)
+        repository = names.make_repository(self._name, service)
+        args = files.make_args(self._args["registry"], repository)
         if self._cluster.platform:
             args["platform"] = self._cluster.platform
         group = self.get_group(service)
@@ -323,7 +315,6 @@ class ServiceImages:
         # The release record does not have the images of our own applications.
         is_lost = self._model.name in record.BUILT_IN and not self._find_kept(service)
         is_kept = self._update.request.keep_images and not is_lost
-        files = build_sources.BuildSources(self._model, service, self._cluster.defaults)
         # An unchanged build stays in the state, so the next update need not repeat it.
         if is_kept and not _is_pushed(name, args, files.hashed_paths):
             return Requested(Supply.BUILD, "", "", "")

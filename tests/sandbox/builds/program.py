@@ -18,19 +18,10 @@ project = compose.load(
 model = compose.convert(project)
 # In a deployment, the swarm's provider reads from the registry that a base has no ONBUILD.
 model.image_volumes.has_triggers[os.environ["BASE"]] = False
-for service, build in model.builds.items():
-    args = {
-        "registry": registry,
-        "repository": f"test/{service}",
-        "context": str(build.context),
-        "dockerfile": build.dockerfile,
-        "dockerfile_inline": build.dockerfile_inline,
-        "build_args": build.args,
-        "target": build.target,
-        "options": build.options,
-    }
+for service in model.builds:
+    sources = build_sources.BuildSources(model, service, defaults.Defaults(3))
+    args = sources.make_args(registry, f"test/{service}")
     if platform := os.environ.get("HOST_PLATFORM"):
         args["platform"] = platform
-    sources = build_sources.BuildSources(model, service, defaults.Defaults(3))
     image = sources.declare(service, args, pulumi.ResourceOptions())
     pulumi.export(service, image.reference)
