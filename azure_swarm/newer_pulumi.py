@@ -10,7 +10,7 @@ from google.protobuf import struct_pb2
 from pulumi.runtime import resource as registration
 from pulumi.runtime import rpc, settings
 
-from azure_swarm import plugins, program_runs
+from azure_swarm import previous_state, program_runs
 
 _CAN_SKIP_PROVIDERS = "<3.272.0"
 
@@ -88,7 +88,7 @@ def _stop_at_skipped_provider(stop: Callable[[], NoReturn]) -> None:
             # Pulumi does not report a skipped component, whose children it skips too.
             _list_failed().append(resource)
         is_provider = isinstance(resource, pulumi.ProviderResource)
-        if is_provider and not _can_skip_providers() and await _is_deployed(resource):
+        if is_provider and _is_deployed(resource) and not _can_skip_providers():
             stop()
         return prepared
 
@@ -96,8 +96,6 @@ def _stop_at_skipped_provider(stop: Callable[[], NoReturn]) -> None:
 
 
 def _can_skip_providers() -> bool:
-    if not plugins.is_run_by_pulumi():
-        return True
     try:
         pulumi.require_pulumi_version(_CAN_SKIP_PROVIDERS)
     except Exception:
@@ -106,11 +104,7 @@ def _can_skip_providers() -> bool:
     return True
 
 
-async def _is_deployed(resource: pulumi.Resource) -> bool:
+def _is_deployed(resource: pulumi.Resource) -> bool:
     """True if the stack's state has a resource of the same type and name."""
-    parts = [pulumi.get_organization(), pulumi.get_project(), pulumi.get_stack()]
-    state = await pulumi.runtime.invoke_async(
-        "pulumi:pulumi:readStackResourceOutputs", {"stackName": "/".join(parts)}
-    )
     ending = f"{resource.pulumi_resource_type}::{resource.pulumi_resource_name}"
-    return any(urn.endswith(ending) for urn in state["outputs"])
+    return any(urn.endswith(ending) for urn in previous_state.read_by_urn())

@@ -10,9 +10,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
-import pulumi
-
-from azure_swarm import plugins, program_runs, ssh
+from azure_swarm import previous_state, program_runs, ssh
 from azure_swarm.arm import shares
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import Service, mounts
@@ -53,29 +51,22 @@ class Host:
 
 
 @program_runs.once
-def _read_by_urn() -> Mapping[str, Mapping[str, Any]]:
-    if pulumi.runtime.get_root_resource() is None or not plugins.is_run_by_pulumi():
-        return {}
-    parts = [pulumi.get_organization(), pulumi.get_project(), pulumi.get_stack()]
-    function = "pulumi:pulumi:readStackResourceOutputs"
-    answer = pulumi.runtime.invoke(function, {"stackName": "/".join(parts)})
-    return dict(answer.value["outputs"])
-
-
-@program_runs.once
 def read_resources() -> list[tuple[str, State]]:
     """Return the type and outputs of each resource in the Pulumi state before this run.
 
     In unit tests, the list is empty.
     """
-    return [(state["type"], state["outputs"]) for state in _read_by_urn().values()]
+    return [
+        (state["type"], state["outputs"])
+        for state in previous_state.read_by_urn().values()
+    ]
 
 
 @program_runs.once
 def _index_by_resource() -> dict[tuple[str, str], State]:
     return {
         (state["type"], urn.rpartition("::")[2]): state["outputs"]
-        for urn, state in _read_by_urn().items()
+        for urn, state in previous_state.read_by_urn().items()
     }
 
 
