@@ -9,7 +9,7 @@ from typing import Annotated, Any, NotRequired
 
 import pulumi
 
-from azure_swarm import defaults, failures, sites, transformations
+from azure_swarm import compose, defaults, failures, sites, transformations
 from azure_swarm.arm import images
 from azure_swarm.boot import automation
 from azure_swarm.components import (
@@ -307,14 +307,13 @@ class Cluster(pulumi.ComponentResource):
         self.applications = self._create_applications(order)
         if self.sites is not None:
             self.applications[sites.APPLICATION] = self._create_proxies(self.sites)
-        self.applications |= self._scope.declare_skipped(self.swarm, self._opts)
+        for application in self._scope.list_skipped():
+            self.applications[application] = self._create_skipped(application)
         new_paths = self._add_ready_paths()
 
         capacity.warn_of_refusals(self.network.place, declared)
-        self.swarm.record.expect_files(self._applications.sources)
-        self._scope.note_baseline(
-            self.swarm, self._applications, self._forwarding, declared
-        )
+        baseline = self._scope.make_baseline(self._applications, self._forwarding)
+        self.swarm.record.expect(baseline, declared, self._applications.sources)
         self._create_lock(declared, order, new_paths)
         # Pulumi replaces a dependency on a component with dependencies on these resources.
         self._childResources.update(declared)
@@ -712,6 +711,12 @@ class Cluster(pulumi.ComponentResource):
                 args["images_from"] = source
             stacks[application] = compose_stack.ComposeStack(name, args, self._opts)
         return stacks
+
+    def _create_skipped(self, application: str) -> compose_stack.ComposeStack:
+        """Declare an empty component for an application whose files are not read."""
+        model = compose.StackSpec({}, {}, {}, {}, {}, {}, {}, [], [], name=application)
+        args: compose_stack.ComposeStackArgs = {"cluster": self.swarm, "model": model}
+        return compose_stack.ComposeStack(self._prefix + application, args, self._opts)
 
     def _add_ready_paths(self) -> list[pulumi.Resource]:
         """Give the hosts each new readiness path once its service has been deployed."""

@@ -9,6 +9,8 @@ from azure_swarm.releases import holds, record, updates
 from azure_swarm.releases.plans import Candidate, Plan, Reason
 
 _TEXTS = {
+    # `explain_rollbacks` covers all such services at once.
+    Reason.ROLLBACK_CONTINUES: "",
     Reason.ROLLBACK_UNFINISHED: (
         "Service '{name}' keeps its image, so its rollback is unfinished. To deploy a complete "
         "release, run '{deploy}'."
@@ -61,7 +63,7 @@ class Explainer:
     ) -> None:
         self._update = update
         self._stored = update.record
-        self._plans = plans
+        self._holds = {name: plan.hold for name, plan in plans.items() if plan.hold}
         self._commands = commands
 
     def explain(self, service: Candidate, reason: Reason, subject: str) -> str:
@@ -69,9 +71,6 @@ class Explainer:
         name = service.name
         if reason in _SUSPENSIONS:
             return self._explain_suspension(service, _SUSPENSIONS[reason])
-        if reason is Reason.ROLLBACK_CONTINUES:
-            # `explain_rollbacks` covers all such services at once.
-            return ""
         if reason is Reason.ROLLBACK_ENDS:
             is_any = holds.ends_with_any_fix({name: self._stored.holds[name]})
             cause = _ANY_FIX if is_any else _FIX
@@ -115,18 +114,16 @@ class Explainer:
         """Return one warning for each rollback that continues for some of these services."""
         by_rollback = collections.defaultdict(list)
         for service in services:
-            hold = self._get_hold(service.name)
+            hold = self._holds[service.name]
             by_rollback[hold.release, hold.is_retriable].append(service)
-        return [
-            self._explain_rollback(number, group)
-            for (number, _), group in sorted(by_rollback.items())
-        ]
+        return [self._explain_rollback(by_rollback[key]) for key in sorted(by_rollback)]
 
-    def _explain_rollback(self, number: int, services: Sequence[Candidate]) -> str:
+    def _explain_rollback(self, services: Sequence[Candidate]) -> str:
         names = sorted(service.name for service in services)
+        hold = self._holds[names[0]]
         application = record.get_application(names[0])
         end = "its source changes" if len(names) == 1 else "their source changes"
-        if self._get_hold(names[0]).is_retriable:
+        if hold.is_retriable:
             end = "the failed update is repeated"
         elif not (
             self._update.keeps_images or any(one.version.source for one in services)
@@ -135,16 +132,17 @@ class Explainer:
         elif self._update.releases_nothing:
             end = "you release a fix"
         text = (
-            f"Application '{application}' stays rolled back to release {number} in "
+            f"Application '{application}' stays rolled back to release {hold.release} in "
             f"{', '.join(names)}, until {end}."
         )
 
-        release = self._stored.find(number) or self._stored
         for service in sorted(services, key=lambda one: one.name):
-            is_suspended = self._get_hold(service.name).is_suspended
+            is_suspended = self._holds[service.name].is_suspended
             if is_suspended and not service.spec.is_on_every_node:
                 text += f" Job '{service.name}' does not run."
-            elif not is_suspended and service.name not in release.services:
+            elif not is_suspended and service.name not in self._stored.get_restored(
+                hold
+            ):
                 text += (
                     f" Service '{service.name}' is newer, and gets the code of that release. "
                     "If it cannot run on that code, set its replicas to 0 until then."
@@ -153,10 +151,9 @@ class Explainer:
 
     def _advise(self, name: str, *others: str) -> str:
         """Return a sentence on how to deploy the version that a rollback of services rejects."""
-        if self._get_hold(name).is_retriable:
-            return (
-                f"To retry it, run '{self._stored.suggest_deployment(self._commands)}'."
-            )
+        if self._holds[name].is_retriable:
+            retry = self._stored.suggest_deployment(self._commands)
+            return f"To retry it, run '{retry}'."
         application = record.get_application(name)
         names = {name, *others}
         held = record.select(self._stored.holds, application).keys()
@@ -166,8 +163,3 @@ class Explainer:
             listed = ",".join(sorted(names))
             command = self._commands.make("rollback", LIFT=True, SERVICE=listed)
         return f"To deploy the rejected version anyway, first run '{command}'."
-
-    def _get_hold(self, name: str) -> record.Hold:
-        hold = self._plans[name].hold
-        assert hold is not None
-        return hold

@@ -147,7 +147,7 @@ def _extend(
     model = min(
         suitable or others, key=lambda hold: len(wanted.list_changes(hold.rejected[0]))
     )
-    target = (stored.find(model.release) or stored).services.get(member.name)
+    target = stored.get_restored(model).get(member.name)
     if databases.is_database(member.spec.source) and member.name in stored.services:
         return None
     if target is None:
@@ -199,8 +199,7 @@ def _find_former_port(
     Several sites may share one source, so the former service must have had the same routes.
     """
     routed = routing.list_names(member.version.backend_ports)
-    restored = (stored.find(model.release) or stored).services
-    own = record.select(restored, record.get_application(member.name))
+    own = record.select(stored.get_restored(model), record.get_application(member.name))
     for name, former in own.items():
         is_renamed = name not in declared and former.has_source(model.target.source)
         is_renamed &= routing.list_names(former.backend_ports) == routed
@@ -222,10 +221,8 @@ def _is_job(
         return False
     # A worker may have `restart: "no"` too, so rely on how the rollback has treated it.
     if recorded := stored.services.get(member.name):
-        release = stored.find(model.release) or stored
-        return spec.is_job or (
-            member.name in release.services and recorded.differs_from(target)
-        )
+        was_left = member.name in stored.get_restored(model)
+        return spec.is_job or (was_left and recorded.differs_from(target))
     is_renamed = not model.rejected[0].list_restorable(member.version)
     return spec.is_job or (model.is_suspended and is_renamed)
 

@@ -1,6 +1,7 @@
 """Decides what the release record says after an update (docs/adr/releases.md)."""
 
 import dataclasses
+import functools
 from collections.abc import Mapping
 
 from azure_swarm.releases import deployed_files, origins, record, updates, versions
@@ -29,12 +30,10 @@ class Outcome:
     checkout: origins.Origin
     checkouts: record.Origins
     """The commit that each application's files were read from."""
-    files: Mapping[str, deployed_files.DeployedFiles] = dataclasses.field(
-        default_factory=dict
-    )
+    files: Mapping[str, deployed_files.DeployedFiles]
     """The files that each application of a `Cluster` was read from."""
 
-    @property
+    @functools.cached_property
     def deployed(self) -> dict[str, versions.Version]:
         """The versions of the services that have succeeded."""
         return {
@@ -138,9 +137,7 @@ def _note_files(outcome: Outcome, stored: record.Record) -> None:
         if name in outcome.files or outcome.failed or outcome.is_untouched(name)
     }
     failed = record.list_applications(outcome.failed)
-    changed = [
-        name for name in outcome.deployed if _has_other_spec(outcome, stored, name)
-    ]
+    changed = [one for one in outcome.deployed if _has_other_spec(outcome, stored, one)]
     # A first deployment has no earlier files.
     affected = set(record.list_applications(changed))
     affected &= set(record.list_applications(stored.services))
@@ -165,9 +162,9 @@ def _keep_tags(
     images = dict(files.images)
     for key in images.keys() & earlier.images.keys():
         result = outcome.results.get(f"{application}_{key}")
-        if result and result.deployed and not result.service.is_built:
-            is_deployed = result.deployed.has_source(images[key])
-            images[key] = images[key] if is_deployed else earlier.images[key]
+        pulled = result and not result.service.is_built and result.deployed
+        if pulled and not pulled.has_source(images[key]):
+            images[key] = earlier.images[key]
     return dataclasses.replace(files, images=images)
 
 
@@ -184,11 +181,8 @@ def _find_commit(outcome: Outcome, application: str) -> deployed_files.DeployedF
     if application in before.files:
         known.append(before.files[application].origin)
     for origin in known:
-        if (
-            files.origin.dirty
-            and not origin.dirty
-            and files.origin.has_files_of(origin)
-        ):
+        is_committed = not origin.dirty and files.origin.has_files_of(origin)
+        if files.origin.dirty and is_committed:
             commit = origin.files_commit or origin.commit
             committed = dataclasses.replace(files.origin, commit=commit, dirty=False)
             return dataclasses.replace(files, origin=committed)

@@ -73,7 +73,7 @@ def _plan_service(
     restored = hold if state is State.ROLLED_BACK else None
     is_older = _has_older_code(update, service)
 
-    values, reasons = _choose_values(update, service, restored, is_older=is_older)
+    values, reasons = _choose_values(update, service, restored)
     has_other_code = is_older or (restored and restored.replaces_image)
     # A moved tag would bring the requested code, which needs the requested port.
     may_keep_port = has_other_code and not tags and versions.BACKEND_PORT not in values
@@ -147,20 +147,14 @@ def _has_older_code(update: updates.Update, service: Candidate) -> bool:
 
 
 def _choose_values(
-    update: updates.Update,
-    service: Candidate,
-    restored: record.Hold | None,
-    *,
-    is_older: bool,
+    update: updates.Update, service: Candidate, restored: record.Hold | None
 ) -> tuple[versions.Parts, Reasons]:
     """Return the commands, variables and configs that replace the requested ones."""
     if restored:
         return restored.list_parts(service.version), {}
     working = update.record.find_working(service.name)
     has_failed = update.keeps_images and service.name in update.record.failed
-    if not (is_older and has_failed and working):
-        return {}, {}
-    changed = working.list_restorable(service.version)
+    changed = working and has_failed and working.list_restorable(service.version)
     if not changed:
         return {}, {}
     names = ", ".join(sorted(changed))
@@ -248,28 +242,21 @@ def _list_refusals(
         if not source:
             return {Reason.NOT_IN_PROMOTION: service.image_owner}
         is_new = stored.services and service.name not in stored.services
-        if (
-            is_new
-            and update.keeps_images
-            and not (has_image or stored.promotion.is_complete)
-        ):
+        is_unfinished = update.keeps_images and not stored.promotion.is_complete
+        if is_new and is_unfinished and not has_image:
             return {Reason.PROMOTION_UNFINISHED: ""}
     # The record does not have the images of our own applications, so a new swarm builds them.
     is_own = record.get_application(service.name) in record.BUILT_IN
-    if (
-        service.supply is Supply.BUILD
-        and update.request.keep_images
-        and not (has_image or is_own)
-    ):
+    needs_build = service.supply is Supply.BUILD and not (has_image or is_own)
+    if needs_build and update.request.keep_images:
         return {Reason.NO_IMAGE_TO_KEEP: ""}
 
     is_known = any(one.has_source(source) for one in stored.list_working(service.name))
     if source and not (update.keeps_images or is_known or service.name in held):
         # New code must not start without a migration that has never succeeded.
         for job in held.keys() & service.needs:
-            if held[job].is_suspended and not holds.has_succeeded(
-                stored, job, held[job]
-            ):
+            hold = held[job]
+            if hold.is_suspended and not holds.has_succeeded(stored, job, hold):
                 return {Reason.NEEDS_ROLLED_BACK_JOB: job}
     return {}
 

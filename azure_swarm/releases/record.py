@@ -99,12 +99,6 @@ class Hold:
         return any(map(self.target.list_restorable, self.rejected))
 
     @property
-    def restores_health_check(self) -> bool:
-        """True if the rollback restored a health check."""
-        restored = map(self.target.list_restorable, self.rejected)
-        return any(versions.HEALTH_CHECK in parts for parts in restored)
-
-    @property
     def is_retriable(self) -> bool:
         """True if the last rollback only undid a failed promotion."""
         newest = self.rejected[0]
@@ -124,20 +118,15 @@ class Hold:
         Such a version has the same image source, and the same values in all spec fields that
         the rollback restored. An empty source means that the files do not choose the image.
         """
+        source = wanted.source
         for rejected in self.rejected:
             restored = self.target.list_restorable(rejected)
             is_unchanged = restored.keys().isdisjoint(wanted.list_edits(rejected))
             # A revert of an untracked or compose file leaves the hash of the source code the same.
-            is_reverted = not restored and self.target.has_content(wanted.source)
-            if (
-                is_reverted
-                and wanted.source
-                and not rejected.has_content(wanted.source)
-            ):
-                continue
-            if is_unchanged and (
-                not wanted.source or rejected.has_source(wanted.source)
-            ):
+            is_reverted = not restored and self.target.has_content(source)
+            is_fixed = is_reverted and not rejected.has_content(source)
+            has_source = not source or (rejected.has_source(source) and not is_fixed)
+            if is_unchanged and has_source:
                 return True
         return False
 
@@ -238,6 +227,10 @@ class Record:
         """Return the release with a number."""
         return next((one for one in self.releases if one.number == number), None)
 
+    def get_restored(self, hold: Hold) -> Services:
+        """Return the services of a hold's release, or the current ones if it is no longer kept."""
+        return (self.find(hold.release) or self).services
+
     def get_current(self, application: str) -> int:
         """Return the number of the release that an application should run."""
         return self.rolled_back.get(application, self.newest)
@@ -332,7 +325,11 @@ class Record:
 
     def restores_health_check(self, name: str) -> bool:
         """True if a service is rolled back to an earlier health check."""
-        return name in self.holds and self.holds[name].restores_health_check
+        hold = self.holds.get(name)
+        return hold is not None and any(
+            versions.HEALTH_CHECK in hold.target.list_restorable(rejected)
+            for rejected in hold.rejected
+        )
 
     def list_working(self, name: str) -> list[versions.Version]:
         """List the last successful version of a service, and then its released version."""
@@ -368,9 +365,7 @@ class Record:
         repeats the last release of each `unfinished` application, which may run mixed versions.
         The `older` services have promoted code that predates their compose files.
         """
-        changed = {
-            get_application(one) for one in list_changed(self.services, services)
-        }
+        changed = list_applications(list_changed(self.services, services))
         self.services = dict(services)
         self.holds = {name: self.holds[name] for name in services if name in self.holds}
         known = map(get_application, [*self.failed, *self.unreleased])
@@ -385,15 +380,10 @@ class Record:
                 for name in select(services, application):
                     del released[name]
                 released |= select(last.services, application)
-        previous = {name: self.get_current(name) for name in sorted(changed)}
-        release = Release(
-            self.newest + 1,
-            origin,
-            released,
-            previous,
-            applications or {},
-            sorted({*self.holds, *older}),
-        )
+        previous = {name: self.get_current(name) for name in changed}
+        held = sorted({*self.holds, *older})
+        number = self.newest + 1
+        release = Release(number, origin, released, previous, applications or {}, held)
         self.released_alone = only
         self.releases = [*self.releases, release][-_KEPT:]
         for application in changed:

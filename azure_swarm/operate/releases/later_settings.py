@@ -44,10 +44,7 @@ def _list_settings(name: str, history: Sequence[record.Release]) -> set[str]:
     for earlier, later in itertools.pairwise(history):
         # After a rollback in between, the releases do not show which values have run.
         is_successor = later.previous.get(application, earlier.number) == earlier.number
-        if (
-            not is_successor
-            or name not in earlier.services.keys() & later.services.keys()
-        ):
+        if not (is_successor and name in earlier.services and name in later.services):
             return set()
         changed = earlier.services[name].list_changed_variables(later.services[name])
         files = later.get_origin(application)

@@ -90,7 +90,7 @@ def _describe_remainders(
     remainders = {}
     for name, running in record.select(planner.running, application).items():
         hold = stored.holds.get(name)
-        if planner.is_one_off(name):
+        if name in planner.one_off:
             continue
         parts = []
         if hold and hold.release != release.number:

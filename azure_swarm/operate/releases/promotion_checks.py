@@ -137,8 +137,7 @@ def refuse_rejected(
             continue
         held = record.select(stored.holds, record.get_application(name))
         for owner, hold in held.items():
-            release = stored.find(hold.release) or stored
-            restored = release.services.get(name, hold.target)
+            restored = stored.get_restored(hold).get(name, hold.target)
             if hold.rejects(image) and not restored.has_source(image):
                 raise _make_refusal(source, name, owner)
 
@@ -154,8 +153,7 @@ def refuse_rejected_files(
     services = {f"{name}_{key}" for name in projects for key in projects[name].services}
     for name in sorted((stored.holds.keys() & services) - current.holds.keys()):
         hold = stored.holds[name]
-        restored = stored.find(hold.release) or stored
-        is_added = hold.is_suspended and name not in restored.services
+        is_added = hold.is_suspended and name not in stored.get_restored(hold)
         earlier = [one.origin for one in stored.releases if one.number <= hold.release]
         is_earlier = any(one.commit == checkout.commit for one in earlier)
         if (hold.restores_values or is_added) and (checkout.dirty or not is_earlier):

@@ -85,27 +85,18 @@ def save_interrupted(stack: Stack, services: Collection[str]) -> None:
         store(view, stored)
 
 
-def _mark_mixed_files(stack: Stack, stored: record.Record) -> None:
-    entries = release_state.index_services(stack.export)
-    deployed = release_state.read_versions(stack.export, stored, {})
-    for name, entry in entries.items():
-        if one_off_jobs.is_declared(Service(state.reveal(entry["inputs"]["spec"]))):
-            del deployed[name]
-    stored.mark_mixed_files(deployed)
-
-
 def save_unrecorded(stack: Stack) -> None:
     """Record the images of a killed or failed update, before the state may lose its services."""
     # Plain Pulumi discards the pending operations that show a killed job.
     has_lost_evidence = history.has_plain_failure(stack)
     for view in stack.list_clusters():
         stored = release_state.read_record(view.export)
-        _mark_mixed_files(view, stored)
         entries = release_state.index_services(view.export)
+        deployed = release_state.read_versions(view.export, stored, {})
+        lasting = [name for name in entries if not _is_job(entries[name])]
+        stored.mark_mixed_files({name: deployed[name] for name in lasting})
         tried_newer = set(stored.tried_newer)
-        for name, version in release_state.read_versions(
-            view.export, stored, {}
-        ).items():
+        for name, version in deployed.items():
             working = stored.find_working(name)
             if not working:
                 continue
@@ -125,6 +116,10 @@ def save_unrecorded(stack: Stack) -> None:
                 stored.unreleased[name] = version
         stored.tried_newer = sorted(tried_newer)
         store(view, stored)
+
+
+def _is_job(service: release_state.Entry) -> bool:
+    return one_off_jobs.is_declared(Service(state.reveal(service["inputs"]["spec"])))
 
 
 def check_age(stack: Stack) -> None:
@@ -218,9 +213,7 @@ def _catch_up(stack: Stack, stored: record.Record, survey: surveys.Survey) -> No
     changed = record.list_changed(stored.services, expected)
     is_first = "data" not in release_state.find_outputs(stack.export)
     entries = release_state.index_services(stack.export)
-    is_rolling_back = any(
-        release_state.is_rolling_back(one) for one in entries.values()
-    )
+    is_rolling_back = any(map(release_state.is_rolling_back, entries.values()))
     if not exported or not (changed or is_first) or is_rolling_back:
         return
 
@@ -242,9 +235,7 @@ def _catch_up(stack: Stack, stored: record.Record, survey: surveys.Survey) -> No
 
     if number := release_state.find_old_rollback(stack.export):
         stored.services = deployed
-        stored.rolled_back |= dict.fromkeys(
-            map(record.get_application, changed), number
-        )
+        stored.rolled_back |= dict.fromkeys(record.list_applications(changed), number)
         _complete(stored)
     else:
         _add_last_update(stack, stored, deployed, is_first)
@@ -271,9 +262,7 @@ def _add_last_update(
     if newest and newest.origin.time >= last.get("startTime", origin.time):
         # The program has recorded a part of this same update.
         changed = record.list_changed(stored.services, deployed)
-        previous = dict.fromkeys(
-            map(record.get_application, changed), newest.number - 1
-        )
+        previous = dict.fromkeys(record.list_applications(changed), newest.number - 1)
         previous |= newest.previous
         stored.releases[-1] = dataclasses.replace(
             newest, services=deployed, previous=previous

@@ -67,7 +67,8 @@ class Planner:
         # `up --keep-images` suspends a failed job without holding it.
         idle = [name for name in live if one_off_jobs.is_idle(Service(live[name]))]
         self._suspended = {*idle, *self.record.list_suspended()}
-        self._one_off = {*self.survey.list_one_off(), *self._suspended}
+        self.one_off = {*self.survey.list_one_off(), *self._suspended}
+        """The one-off jobs, whether or not they are suspended."""
 
     def list_deviating(self) -> list[str]:
         """List the services that do not run their recorded version, except one-off jobs."""
@@ -75,11 +76,7 @@ class Planner:
         for name, version in self.running.items():
             if not versions.is_same_image(version.image, self._task_images[name]):
                 deviating.add(name)
-        return sorted(deviating.difference(self._one_off))
-
-    def is_one_off(self, name: str) -> bool:
-        """True for a one-off job, whether or not it is suspended."""
-        return name in self._one_off
+        return sorted(deviating.difference(self.one_off))
 
     def can_roll_back(self, name: str) -> bool:
         """True if a rollback to the service's last successful version would change anything."""
@@ -116,18 +113,15 @@ class Planner:
 
     def was_left_alone(self, name: str) -> bool:
         """True if a failed `up` updated a service, and the later rollback kept that update."""
-        updated = self.record.unreleased.get(name)
-        if (
-            updated is None
-            or record.get_application(name) not in self.record.rolled_back
-        ):
+        stored = self.record
+        updated = stored.unreleased.get(name)
+        has_update = (
+            updated and name in self.running and updated.is_same(self.running[name])
+        )
+        if not has_update or record.get_application(name) not in stored.rolled_back:
             return False
-        if name not in self.running or not updated.is_same(self.running[name]):
-            return False
-        target = self.record.services.get(name)
-        if target is None or not self._is_due(name, target):
-            return True
-        return bool(self._find_exemption(name, target))
+        is_due = self.can_roll_back(name)
+        return not is_due or bool(self._find_exemption(name, stored.services[name]))
 
     def list_applications(self, chosen: str) -> list[str]:
         """List the chosen application, or all. Raise an `OptionError` for an unknown one."""
@@ -163,7 +157,7 @@ class Planner:
             for release in self.record.releases
             for name in self.list_remounted(release.services)
         }
-        for name in set(named).difference(self._one_off, remounted):
+        for name in set(named).difference(self.one_off, remounted):
             if not databases.is_database(self.survey.services[name]):
                 expected = (
                     "a database or one-off job to roll back with all other services"
@@ -178,12 +172,9 @@ class Planner:
             if release := self.record.find(self.record.rolled_back.get(key, 0)):
                 targets.setdefault(key, release)
 
-        plan = Plan(
-            {
-                key: later_settings.apply(self.record, key, targets[key])
-                for key in targets
-            }
-        )
+        for key, release in targets.items():
+            targets[key] = later_settings.apply(self.record, key, release)
+        plan = Plan(targets)
         for name in self.running:
             if release := plan.targets.get(record.get_application(name)):
                 self._plan_service(plan, name, release, name in named)
@@ -208,13 +199,10 @@ class Planner:
         chooses the same release, not an older one.
         """
         stored = self.record
-        if (
-            stored.released_alone
-            and not application
-            and not history.has_failed(self._stack)
-        ):
+        alone = stored.released_alone
+        if alone and not application and not history.has_failed(self._stack):
             # An earlier failure of another application is not the last change.
-            applications = [stored.released_alone]
+            applications = [alone]
         unfinished = set(map(record.get_application, self._list_unfinished()))
         numbers = {}
         for key in applications:
@@ -263,7 +251,7 @@ class Planner:
         """List the services that a killed update was changing, and jobs that no release has run."""
         started = release_state.list_pending(self._stack.whole_export)
         stored = self.record
-        for name in self.running.keys() & stored.services.keys() & self._one_off:
+        for name in self.running.keys() & stored.services.keys() & self.one_off:
             known = [
                 one.services[name] for one in stored.releases if name in one.services
             ]
@@ -286,7 +274,7 @@ class Planner:
                 f"Service {name} was added later, and is not removed. If it has the source "
                 "of a rolled-back service, the next update rolls it back too."
             )
-            if name in self._one_off:
+            if name in self.one_off:
                 plan.jobs[name] = release
             return
 
@@ -296,7 +284,7 @@ class Planner:
         if is_due and exemption and not is_named:
             option = self._stack.hints.option("SERVICE", name)
             plan.left[name] = f"{exemption} To include it, add {option}."
-            if name in self._one_off:
+            if name in self.one_off:
                 plan.jobs[name] = release
             return
 
@@ -338,7 +326,7 @@ class Planner:
 
     def _find_exemption(self, name: str, target: versions.Version) -> str:
         """Return why a one-off job or database is rolled back only on request; otherwise empty."""
-        if name in self._one_off:
+        if name in self.one_off:
             return f"The one-off job {name} is not rerun with its older version."
         images = (self.running[name].image, self._task_images[name])
         has_image = all(versions.is_same_image(target.image, one) for one in images)
@@ -427,7 +415,7 @@ class Planner:
                     continue
                 built = release_state.list_last_built(self._stack.export, stored, name)
                 if built and built[0].image != target.image:
-                    is_job = name in self._one_off
+                    is_job = name in self.one_off
                     stored.holds[name] = record.Hold(
                         release.number, target, built, is_job
                     )

@@ -19,11 +19,8 @@ def apply_settings(
 ) -> updates.Update:
     """Return an update that knows of both settings. Another `imagesFrom` ends the promotion."""
     stored = update.record
-    if (
-        source
-        and stored.promotion
-        and source.name != stack_images.make_title(stored.promotion.stack)
-    ):
+    promoted = stored.promotion and stack_images.make_title(stored.promotion.stack)
+    if source and source.name != promoted:
         stored = dataclasses.replace(stored, promotion=None)
     return dataclasses.replace(
         update, record=stored, copies_images=bool(source or digests)

@@ -56,14 +56,14 @@ class ReleaseRecord(pulumi.ComponentResource):
         self._written = pulumi.Output.from_input(self._write(joined))
 
     def expect(
-        self, baseline: baselines.Baseline, shared: Sequence[pulumi.Resource]
+        self,
+        baseline: baselines.Baseline,
+        shared: Sequence[pulumi.Resource],
+        files: Mapping[str, deployed_files.DeployedFiles],
     ) -> None:
-        """Record a baseline, provided that the `shared` resources succeed."""
+        """Record a baseline if the `shared` resources succeed, and the files that were read."""
         self._baseline = baseline
         self._shared = list(shared)
-
-    def expect_files(self, files: Mapping[str, deployed_files.DeployedFiles]) -> None:
-        """Record the files that were read, for each application whose services succeed."""
         self._files = files
 
     async def stop_after_failure(
@@ -138,10 +138,8 @@ class ReleaseRecord(pulumi.ComponentResource):
         planned = self._baseline
         if planned is None or planned == previous:
             return planned
-        if (
-            not has_failed
-            and await failures.list_succeeded(self._shared) == self._shared
-        ):
+        shared = self._shared
+        if not has_failed and await failures.list_succeeded(shared) == shared:
             return planned
         return previous.keep_unaffected(planned) if previous else None
 
@@ -157,9 +155,8 @@ class ReleaseRecord(pulumi.ComponentResource):
         elif await spec.is_known():
             known = await spec.future() or {}
             sent = versions.make_version(known, configs, planned.secret_parts)
-        return outcomes.Result(
-            planned.candidate, await service.planned.get_plan(), sent, deployed
-        )
+        plan = await planned.get_plan()
+        return outcomes.Result(planned.candidate, plan, sent, deployed)
 
     async def _read_configs(self) -> versions.Configs:
         given = self._declared.config_inputs.values()
@@ -190,11 +187,8 @@ class ReleaseRecord(pulumi.ComponentResource):
         image = known if versions.is_same_image(known, version.image) else version.image
         image = await service.resource.image.future() or image
 
-        if (
-            (await service.planned.get_plan()).is_suspended
-            and name in stored.services
-            and known == image
-        ):
+        plan = await service.planned.get_plan()
+        if plan.is_suspended and name in stored.services and known == image:
             # Removing the replicas of a suspended job is not a new release.
             return stored.services[name]
 

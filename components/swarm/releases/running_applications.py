@@ -9,15 +9,9 @@ from typing import Any
 
 import pulumi
 
-from azure_swarm import compose
 from azure_swarm.components import last_update
 from azure_swarm.engine_api import Service
 from azure_swarm.providers.swarm import sdk
-
-
-def make_empty_model(application: str) -> compose.StackSpec:
-    """Return the model of an application whose files are not read."""
-    return compose.StackSpec({}, {}, {}, {}, {}, {}, {}, [], [], name=application)
 
 
 def index_services(component: str) -> dict[str, Service]:

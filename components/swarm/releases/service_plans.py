@@ -129,11 +129,10 @@ class ServicePlans:
         )
 
     def _find_refusal(self, name: str, plan: plans.Plan) -> str:
+        service = self._situation.services[name]
         for reason, subject in plan.reasons.items():
             if reason.is_refusal:
-                return self._explainer.explain(
-                    self._situation.services[name], reason, subject
-                )
+                return self._explainer.explain(service, reason, subject)
         return ""
 
     def _check_build(self, name: str, plan: plans.Plan) -> None:
@@ -151,16 +150,7 @@ class ServicePlans:
         questions = first.questions
 
         def finish(found: Mapping[str, Any]) -> plans.Plan:
-            running = found.get("running", {})
-            deployed, requested = found.get("versions", (None, None))
-            answers = plans.Answers(
-                image=running.get("image", ""),
-                failed_image=running.get("failed"),
-                deployed=deployed,
-                requested=requested,
-                digests=found.get("digests", {}),
-            )
-            final = planner.settle(self._situation, name, first, answers)
+            final = planner.settle(self._situation, name, first, plans.Answers(**found))
             if refusal := self._find_refusal(name, final):
                 failures.explain(refusal)
             for reason, subject in final.reasons.items():
@@ -170,9 +160,12 @@ class ServicePlans:
 
         asked: dict[str, Any] = {}
         if questions.running:
-            asked["running"] = self._observe(questions.running)
+            running = self._observe(questions.running)
+            asked["image"] = running.apply(lambda found: found.get("image", ""))
+            asked["failed_image"] = running.apply(lambda found: found.get("failed"))
         if questions.job_versions:
-            asked["versions"] = self._read_versions(service)
+            asked["deployed"] = self._find_deployed(service)
+            asked["requested"] = self._read_requested(service)
         if questions.tags:
             find_digest = self._images.find_digest
             asked["digests"] = {
@@ -200,15 +193,15 @@ class ServicePlans:
             )
         return found
 
-    async def _read_versions(
-        self, job: plans.Candidate
-    ) -> list[versions.Version | None]:
-        """Return a job's deployed version, and its requested version with secrets filled in."""
+    def _find_deployed(self, job: plans.Candidate) -> versions.Version | None:
+        """Return a job's version in the previous state, provided that it has ever succeeded."""
         working = self._cluster.update.record.find_working(job.name)
-        deployed = None
         if working and job.deployed.image:
-            deployed = deployed_versions.read(job.deployed, working)
+            return deployed_versions.read(job.deployed, working)
+        return None
 
+    async def _read_requested(self, job: plans.Candidate) -> versions.Version | None:
+        """Return a job's requested version with its secret values filled in, if they are known."""
         outputs = self._model.outputs
         configs = {}
         for reference in self._configs.keys() & names.list_references(job.spec.source):
@@ -216,7 +209,4 @@ class ServicePlans:
             configs[reference] = {**self._configs[reference], "data": data}
         spec = secret_values.hide(job.spec.source, outputs)
         known = await pulumi.Output.all(spec=spec, configs=configs).future()
-        return [
-            deployed,
-            versions.make_version(**known, secret_parts=()) if known else None,
-        ]
+        return versions.make_version(**known, secret_parts=()) if known else None

@@ -7,7 +7,7 @@ import pulumi
 
 from azure_swarm import defaults
 from azure_swarm.components import last_update, notes, options
-from azure_swarm.components.swarm import applications, compose_stack, swarm_cluster
+from azure_swarm.components.swarm import applications, swarm_cluster
 from azure_swarm.components.swarm.ports import (
     exposure,
     forwarding,
@@ -18,7 +18,7 @@ from azure_swarm.components.swarm.scopes import requirements
 from azure_swarm.components.swarm.services import schedules
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.components.swarm.volumes import disk_volumes
-from azure_swarm.releases import updates
+from azure_swarm.releases import baselines, updates
 
 
 class FullUpdate:
@@ -84,23 +84,15 @@ class FullUpdate:
         """List the resources that every service must wait for."""
         return []
 
-    def declare_skipped(
-        self, swarm: swarm_cluster.SwarmCluster, opts: pulumi.ResourceOptions
-    ) -> dict[str, compose_stack.ComposeStack]:
-        """Declare an empty component for each application that this update skips."""
-        return {}
+    def list_skipped(self) -> list[str]:
+        """List the deployed applications whose files this update does not read."""
+        return []
 
-    def note_baseline(
-        self,
-        swarm: swarm_cluster.SwarmCluster,
-        parsed: applications.Applications,
-        ports: forwarding.Forwarding,
-        declared: Sequence[pulumi.Resource],
-    ) -> None:
-        """Have the inputs of shared resources recorded, for a later `up APPLICATION`."""
-        swarm.record.expect(
-            requirements.make_baseline(self._args, parsed, ports), declared
-        )
+    def make_baseline(
+        self, parsed: applications.Applications, ports: forwarding.Forwarding
+    ) -> baselines.Baseline:
+        """Return the inputs of shared resources, for a later `up APPLICATION`."""
+        return requirements.make_baseline(self._args, parsed, ports)
 
     def list_before_lock(
         self,

@@ -7,7 +7,7 @@ import pulumi
 
 from azure_swarm import sites
 from azure_swarm.components import inputs, last_update, stack_hints
-from azure_swarm.components.swarm import applications, compose_stack, swarm_cluster
+from azure_swarm.components.swarm import applications, swarm_cluster
 from azure_swarm.components.swarm.ports import (
     exposure,
     forwarding,
@@ -17,7 +17,7 @@ from azure_swarm.components.swarm.ports import (
 from azure_swarm.components.swarm.releases import running_applications
 from azure_swarm.components.swarm.scopes import full, requirements
 from azure_swarm.engine_api import Service
-from azure_swarm.releases import record, updates
+from azure_swarm.releases import baselines, record, updates
 
 
 class ApplicationUpdate(full.FullUpdate):
@@ -91,25 +91,14 @@ class ApplicationUpdate(full.FullUpdate):
         """List the data disk, which Pulumi must see before it keeps the skipped services on it."""
         return [disk] if disk else []
 
-    def declare_skipped(
-        self, swarm: swarm_cluster.SwarmCluster, opts: pulumi.ResourceOptions
-    ) -> dict[str, compose_stack.ComposeStack]:
-        """Declare an empty component for each other application, including the proxies."""
+    def list_skipped(self) -> list[str]:
+        """List the other applications, including the proxies."""
         proxies = {sites.APPLICATION} if self._sites.sites else set()
-        stacks = {}
-        for name in sorted((self._deployed | proxies) - self.paths.keys()):
-            args: compose_stack.ComposeStackArgs = {
-                "cluster": swarm,
-                "model": running_applications.make_empty_model(name),
-            }
-            stacks[name] = compose_stack.ComposeStack(
-                f"{self._prefix}{name}", args, opts
-            )
-        return stacks
+        return sorted((self._deployed | proxies) - self.paths.keys())
 
-    def note_baseline(self, swarm: swarm_cluster.SwarmCluster, *_: object) -> None:
-        """Keep the baseline of the last full update."""
-        swarm.record.expect(self._baseline, ())
+    def make_baseline(self, *_: object) -> baselines.Baseline:
+        """Return the baseline of the last full update."""
+        return self._baseline
 
     def list_before_lock(
         self,
@@ -133,10 +122,8 @@ class ApplicationUpdate(full.FullUpdate):
         released = {name: outputs["stacks"][name] for name in self.paths}
         images = dict(outputs["images"])
         for service, image in previous.get("images", {}).items():
-            if (
-                record.get_application(service.removeprefix(self._prefix))
-                not in released
-            ):
+            application = record.get_application(service.removeprefix(self._prefix))
+            if application not in released:
                 images[service] = image
         return {
             "ingress": previous.get("ingress", outputs["ingress"]),
