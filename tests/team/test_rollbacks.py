@@ -604,6 +604,37 @@ def test_a_killed_update_does_not_block_the_rollback_of_a_later_release(fast_lab
     assert team.serving() == {"v2"}
 
 
+def test_a_rollback_names_a_service_that_a_killed_update_has_created(fast_lab):
+    team = one_source.Team(fast_lab)
+    team.release("v1")
+    team.edit("mailer", build=".", deploy={"update_config": {"monitor": "1m"}})
+    team.commit("v2")
+    with kills.Kill(lambda: fast_lab.running()["web"] == "v2"):
+        team.ada.run("up --yes")
+    team.ada.pulumi("cancel --yes -s dev")
+
+    rollback = team.ada.must("rollback --yes")
+
+    assert "Service notes_mailer was added later" in rollback.text
+    assert team.serving() == {"v1", "v2"}
+    team.ada.must("up --yes")
+    assert team.serving() == {"v1"}
+
+
+def test_a_killed_update_that_has_only_added_a_service_needs_a_revert(fast_lab):
+    team = one_source.Team(fast_lab)
+    team.release("v1")
+    _kill_an_update_that_adds_a_service(team, lambda: team.ada.run("up --yes"))
+
+    refusal = team.ada.run("rollback --yes")
+
+    assert refusal.code == 1
+    assert "Service notes_mailer was added later" in refusal.text
+    team.ada.git("revert", "--no-edit", "HEAD", "HEAD~1")
+    team.follow(refusal, "up")
+    assert fast_lab.running() == dict.fromkeys(["migrate", "web", "worker"], "v1")
+
+
 def test_the_update_of_another_application_does_not_release_a_killed_one(fast_lab):
     team = one_source.Team(fast_lab)
     team.ada.write("blog.yaml", "services: {blog: {image: 'ghost:5'}}")

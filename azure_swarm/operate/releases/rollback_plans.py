@@ -14,6 +14,10 @@ KEEP_MOUNTS = (
     "When you revert the change, keep each new mount whose files were copied, "
     "because its old source is out of date."
 )
+_ADDED_LATER = (
+    "Service {} was added later, and is not removed. If it has the source of a rolled-back "
+    "service, the next update rolls it back too."
+)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -180,6 +184,7 @@ class Planner:
                 self._plan_service(plan, name, release, name in named)
                 self._note_later_settings(plan, name, release)
         self._add_blocked(plan)
+        self._note_created(plan)
 
         marks = self.record.rolled_back
         is_repeated = any(marks.get(key) == targets[key].number for key in targets)
@@ -270,10 +275,7 @@ class Planner:
         running = self.running[name]
         target = release.services.get(name)
         if target is None:
-            plan.left[name] = (
-                f"Service {name} was added later, and is not removed. If it has the source "
-                "of a rolled-back service, the next update rolls it back too."
-            )
+            plan.left[name] = _ADDED_LATER.format(name)
             if name in self.one_off:
                 plan.jobs[name] = release
             return
@@ -350,6 +352,14 @@ class Planner:
                     f"Service {name} no longer exists, and is not recreated."
                 )
                 plan.blocked.append(name)
+
+    def _note_created(self, plan: Plan) -> None:
+        """Name the services that a killed update has created, which the state does not have."""
+        pending = release_state.list_pending(self._stack.whole_export)
+        created = (self.survey.services.keys() & pending) - self.entries.keys()
+        for name in sorted(created - plan.left.keys()):
+            if record.get_application(name) in plan.targets:
+                plan.left[name] = _ADDED_LATER.format(name)
 
     def _require_effect(self, plan: Plan, *, is_explicit: bool) -> None:
         """Refuse a rollback that updates no service, unless the requested release already runs."""
