@@ -410,6 +410,12 @@ class History:
     def _list_unfinished(self, command):
         """List the applications in which a deployment has kept images of a failed update."""
         names = {"notes"} if len(command.after.list_codes("notes")) > 1 else set()
+        is_lifted = (
+            self.good and self.good.has_rejected_job and "notes" not in self.rollbacks
+        )
+        if is_lifted and self.keeps_images(command):
+            # adr/releases.md, "Limits": the job still has the image that was rolled back.
+            names.add("notes")
         for service, version in command.after.specs.items():
             if self.keeps_images(command) and version.digest not in self.good.digests:
                 names.add(service.partition("_")[0])
@@ -550,7 +556,6 @@ class History:
                 self._may_reject(
                     application.get_source(service), after.code, after.code
                 )
-        self._reject_unreached(command)
         for target in self.list_targets(command):
             self._reject_unreplaced(command, target)
             self.rejected_jobs |= {
@@ -559,6 +564,7 @@ class History:
                 if application.get_role(service) == "migrate"
                 and service not in application.list_services(target.commit)
             }
+        self._reject_unreached(command)
         targets = self.list_targets(command)
         is_resumed = self._is_rolling_back
         self._is_rolling_back = command.is_killed
@@ -613,12 +619,17 @@ class History:
 
     def _reject_unreached(self, command):
         """Reject the values of a failed update too, if it has not reached the web server."""
+        # adr/releases.md, "Limits": the web server stays rolled back with the other services.
         rollback = self.rollbacks.get("notes")
         request = self._requests["notes"][-1]
+        deployed = {version.code for version in _select(command.before.specs, "notes")}
+        if not rollback or request["code"] not in deployed:
+            # A failed build has reached no service, so the rollback undoes an earlier update.
+            return
         for service, version in command.after.running.items():
             is_web = application.get_role(service) == "web"
             is_reached = command.before.specs[service].code == request["code"]
-            if rollback and is_web and not is_reached:
+            if is_web and not is_reached:
                 for part in RESTORABLE:
                     rollback.restored.setdefault(part, getattr(version, part))
                     # adr/releases.md, "Limits": under a new name, it gets the checkout's values.
