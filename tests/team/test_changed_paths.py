@@ -6,6 +6,7 @@ import pytest
 
 from tests.doubles.postgres_image import HOME
 from tests.team.data_story import PGDATA, Story, service
+from tests.team.model import kills
 
 _INNER = "notes_db.var.lib.postgresql.data"
 
@@ -31,6 +32,24 @@ def test_a_rollback_to_code_whose_path_has_lost_its_mount_needs_consent(fast_lab
     story.ada.must(f"rollback --yes {option}")
 
     assert "had a mount at /app/media" in refusal
+    assert fast_lab.running()["web"].startswith("box:1")
+
+
+def test_a_rollback_notices_a_mount_that_a_killed_update_has_moved(fast_lab):
+    story = Story(fast_lab, web=service("uploads:/app/media"))
+    story.ada.set("dev", allowDataLoss=["notes_uploads"])
+    story.edit(web=service("uploads:/app/storage", image="box:2"))
+    with kills.Kill(lambda: fast_lab.running()["web"].startswith("box:2")):
+        story.ada.run("up --yes")
+    story.ada.pulumi("cancel --yes -s dev")
+
+    refusal = story.ada.run("rollback --yes")
+
+    assert refusal.code == 1
+    assert "had a mount at /app/media" in refusal.text
+    assert fast_lab.running()["web"].startswith("box:2")
+    option = re.search(r"add (--service \S+)\.", refusal.text)[1]
+    story.ada.must(f"rollback --yes {option}")
     assert fast_lab.running()["web"].startswith("box:1")
 
 

@@ -16,12 +16,7 @@ from azure_swarm.releases import versions
 
 def check(stack: Stack, plan: rollback_plans.Plan, named: Collection[str]) -> None:
     """Raise a `ToolError` if a service that the user has not named would lose its files."""
-    steps = {
-        name: step
-        for name, step in plan.steps.items()
-        if name not in named
-        and "mounts" in step.release.services[name].list_changes(step.running)
-    }
+    steps = {name: plan.steps[name] for name in plan.remounted if name not in named}
     if not steps:
         return
     unmounted = stack.ask_swarm(lambda client: _index_unmounted(client, steps))

@@ -46,6 +46,8 @@ class Plan:
     """By service, a sentence about the differences that remain."""
     blocked: list[str] = dataclasses.field(default_factory=list)
     """The services that remain missing or broken."""
+    remounted: list[str] = dataclasses.field(default_factory=list)
+    """The services in `steps` that may have other mounts than in their release."""
 
     @property
     def title(self) -> str:
@@ -68,6 +70,8 @@ class Planner:
         stated = release_state.read_versions(stack.export, self.record, live)
         self.running = {name: stated[name] for name in stated if name in live}
         self._task_images = self.survey.images
+        # The state does not have what a killed update has done to these services.
+        self._pending = release_state.list_pending(stack.whole_export)
         # `up --keep-images` suspends a failed job without holding it.
         idle = [name for name in live if one_off_jobs.is_idle(Service(live[name]))]
         self._suspended = {*idle, *self.record.list_suspended()}
@@ -161,7 +165,7 @@ class Planner:
             for release in self.record.releases
             for name in self.list_remounted(release.services)
         }
-        for name in set(named).difference(self.one_off, remounted):
+        for name in set(named).difference(self.one_off, remounted, self._pending):
             if not databases.is_database(self.survey.services[name]):
                 expected = (
                     "a database or one-off job to roll back with all other services"
@@ -254,7 +258,7 @@ class Planner:
 
     def _list_started(self) -> list[str]:
         """List the services that a killed update was changing, and jobs that no release has run."""
-        started = release_state.list_pending(self._stack.whole_export)
+        started = list(self._pending)
         stored = self.record
         for name in self.running.keys() & stored.services.keys() & self.one_off:
             known = [
@@ -291,6 +295,9 @@ class Planner:
             return
 
         parts = target.list_restorable(running)
+        is_remounted = "mounts" in target.list_changes(running)
+        if is_due and (is_remounted or name in self._pending):
+            plan.remounted.append(name)
         if is_due:
             plan.steps[name] = Step(
                 release, running, target.image, parts, is_named and is_suspended
@@ -298,7 +305,7 @@ class Planner:
         kept = ", ".join(sorted(set(target.list_changes(running)) - parts.keys()))
         if kept and not is_suspended:
             plan.left[name] = f"These changes of {name} are not rolled back: {kept}."
-            if self.list_remounted({name: target}):
+            if is_remounted:
                 plan.left[name] += f" {KEEP_MOUNTS}"
 
     def _note_later_settings(
@@ -355,8 +362,7 @@ class Planner:
 
     def _note_created(self, plan: Plan) -> None:
         """Name the services that a killed update has created, which the state does not have."""
-        pending = release_state.list_pending(self._stack.whole_export)
-        created = (self.survey.services.keys() & pending) - self.entries.keys()
+        created = (self.survey.services.keys() & self._pending) - self.entries.keys()
         for name in sorted(created - plan.left.keys()):
             if record.get_application(name) in plan.targets:
                 plan.left[name] = _ADDED_LATER.format(name)
