@@ -78,7 +78,7 @@ def _decide_group(
     held = {}
     is_fixed = False
     for member in group:
-        hold = stored.holds.get(member.name)
+        hold = stored.holds.get(member.name) or _hold_attempt(update, member, declared)
         if hold and (update.keeps_images or _is_rejected(update, hold, member)):
             rejected = [one.add_aliases(member.version) for one in hold.rejected]
             held[member.name] = dataclasses.replace(hold, rejected=rejected)
@@ -96,6 +96,23 @@ def _decide_group(
         if is_due and (hold := _extend(stored, others, member, declared)):
             held[member.name] = hold
     return held
+
+
+def _hold_attempt(
+    update: updates.Update, member: Candidate, declared: Collection[str]
+) -> record.Hold | None:
+    """Return a hold for a service whose update failed, if a rollback has rejected that source.
+
+    It rejects the values of the failed update, so a later edit counts as it does for the others.
+    """
+    stored = update.record
+    attempted = stored.attempted.get(member.name)
+    source = member.version.source
+    if not attempted or not (update.keeps_images or attempted.has_source(source)):
+        return None
+    former = dataclasses.replace(member, version=attempted)
+    others = _list_matching(stored, former, declared)
+    return _extend(stored, others, former, declared) if others else None
 
 
 def _is_rejected(update: updates.Update, hold: record.Hold, member: Candidate) -> bool:

@@ -90,6 +90,7 @@ def make_record(outcome: Outcome) -> record.Record:
         stored.declared = []
     elif outcome.failed:
         _note_failure(outcome, stored)
+        _note_attempts(outcome, stored)
     else:
         _add_release(outcome, stored)
     return stored
@@ -216,6 +217,22 @@ def _note_failure(outcome: Outcome, stored: record.Record) -> None:
         stored.unreleased |= outcome.deployed
 
 
+def _note_attempts(outcome: Outcome, stored: record.Record) -> None:
+    """Record what the failed services have requested, in case a rollback follows."""
+    for name in outcome.failed & stored.services.keys():
+        result = outcome.results[name]
+        source = result.service.version.source
+        is_repeated = name in stored.attempted and stored.attempted[name].has_source(
+            source
+        )
+        # Corrected values that fail too must not replace those that a rollback has rejected.
+        is_fix = is_repeated and any(
+            one.rejects(source) for one in stored.holds.values()
+        )
+        if result.sent and not (result.plan.image or is_fix):
+            stored.attempted[name] = result.service.version
+
+
 def _add_release(outcome: Outcome, stored: record.Record) -> None:
     """Record the deployed versions as a release, and the rollbacks that continue.
 
@@ -240,6 +257,7 @@ def _add_release(outcome: Outcome, stored: record.Record) -> None:
         plan = outcome.results[name].plan
         services[name] = version
         stored.holds.pop(name, None)
+        stored.attempted.pop(name, None)
         if plan.hold:
             stored.holds[name] = plan.hold
             if plan.is_suspended and name in stored.services:

@@ -3,6 +3,11 @@
 `plan` is the first step, and decides before any resource is declared. `settle` and `choose_build`
 are the second step, for the answers that exist only after a repair of the swarm or a build.
 
+A service requests what its compose files say. In a release, those are the checkout's files. An
+update that releases nothing, which is `up --keep-images` or `up` in a promoted stack, reads the
+deployed files instead, and takes only the settings from the checkout. The planner then never sees
+the checkout's compose edits, unless there is `--use-checkout` or `defaultsVersion` is below 3.
+
 A service restarts, and a one-off job runs, only if its planned spec differs from its deployed
 spec. A job whose last run has failed runs again too, and a suspended job does not run. `rollback`
 leaves a job's spec alone unless it uses the data disk, and only a later update suspends it. So if a

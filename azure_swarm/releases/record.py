@@ -188,6 +188,8 @@ class Record:
     """The versions that have succeeded since then, in updates that made no release."""
     failed: list[str] = dataclasses.field(default_factory=list)
     """The services that the last update failed to deploy."""
+    attempted: dict[str, versions.Version] = dataclasses.field(default_factory=dict)
+    """The versions that failed updates requested in vain, until the service is released again."""
     tried_newer: list[str] = dataclasses.field(default_factory=list)
     """The services that may have run newer code than their last successful version."""
     rolled_back: dict[str, int] = dataclasses.field(default_factory=dict)
@@ -368,6 +370,9 @@ class Record:
         changed = list_applications(list_changed(self.services, services))
         self.services = dict(services)
         self.holds = {name: self.holds[name] for name in services if name in self.holds}
+        self.attempted = {
+            name: one for name, one in self.attempted.items() if name in services
+        }
         known = map(get_application, [*self.failed, *self.unreleased])
         for application in [only] if only else {*known, *self.rolled_back}:
             self._forget_failure(application)

@@ -309,6 +309,69 @@ def test_a_fixed_variable_of_one_service_ends_the_rollback_of_its_source(fast_la
     assert set(fast_lab.running().values()) == {"v2"}
 
 
+def _roll_back_a_failed_update(team, command, version="v2"):
+    """Let a version fail in the service with a command, so that only the worker runs it."""
+    team.lab.fails = lambda container: (
+        container.get("Args") == command
+        and team.lab.describe(container["Image"]) == version
+    )
+    team.commit(version)
+    assert team.ada.run("up --yes").code == 1
+    assert team.serving() == {"v1", version}
+    team.ada.must("rollback --yes")
+    team.lab.fails = lambda _container: False
+
+
+@pytest.mark.parametrize("command", [None, ["migrate"]], ids=["restored", "skipped"])
+def test_edits_after_the_rollback_of_a_failed_update_are_no_fix(fast_lab, command):
+    team = Team(fast_lab)
+    team.edit("web", environment={"LEVEL": "${LEVEL:-info}"})
+    team.release("v1")
+    _roll_back_a_failed_update(team, command)
+
+    team.ada.set("dev", variables={"LEVEL": "debug"})
+    team.ada.must("up --keep-images --yes")
+    assert notes.read_web(fast_lab).environment == ["LEVEL=debug"]
+    team.ada.set("dev", variables={"LEVEL": "info"})
+    team.ada.must("up --yes")
+
+    assert notes.read_web(fast_lab).environment == ["LEVEL=info"]
+    assert team.serving() == {"v1"}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("version", ["v2", "v3"])
+def test_two_failed_updates_both_stay_rolled_back(fast_lab, version):
+    team = Team(fast_lab)
+    team.release("v1")
+    for failing in ("v2", "v3"):
+        team.edit("web", environment={"MODE": failing})
+        _roll_back_a_failed_update(team, None, failing)
+    team.edit("web", environment={"MODE": version})
+
+    team.release(version)
+
+    assert team.serving() == {"v1"}
+    assert not notes.read_web(fast_lab).environment
+
+
+def test_a_fixed_variable_ends_the_rollback_of_a_failed_update(fast_lab):
+    team = Team(fast_lab)
+    team.release("v1")
+    team.edit("web", environment={"MODE": "typo"})
+    _roll_back_a_failed_update(team, None)
+    team.edit("web", environment={"MODE": "right"})
+    team.fail_migration("v2")
+    team.edit("migrate", environment={"ATTEMPT": "2"})
+    assert team.ada.run("up --yes").code == 1
+    team.fail_migration(None)
+
+    team.ada.must("up --yes")
+
+    assert notes.read_web(fast_lab).environment == ["MODE=right"]
+    assert team.serving() == {"v2"}
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("is_plain", [False, True])
 def test_a_service_that_a_failed_update_never_reached_is_held_too(lab, is_plain):

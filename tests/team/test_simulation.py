@@ -25,7 +25,7 @@ _STORIES = {
     "a-held-job-holds-the-web-server-that-its-update-has-not-changed": [
         *[_edit("worker", ""), _UP],
         *[_edit("notes", "v1"), _edit("blog", "v1"), _edit("variable", "broken")],
-        *[_UP, _ROLLBACK, _edit("variable", "v2"), _UP],
+        *[_UP, _ROLLBACK, _UP, _edit("variable", "v2"), _UP],
     ],
     "a-job-whose-rollback-was-lifted-keeps-an-unreleased-image": [
         *[_edit("notes", "v1"), _edit("command", "v1"), _UP, _ROLLBACK],

@@ -618,24 +618,26 @@ class History:
         self.rollbacks.setdefault(source, rollback)
 
     def _reject_unreached(self, command):
-        """Reject the values of a failed update too, if it has not reached the web server."""
-        # adr/releases.md, "Limits": the web server stays rolled back with the other services.
+        """Reject the values of an unfinished update too, if it has not reached the web server."""
         rollback = self.rollbacks.get("notes")
-        request = self._requests["notes"][-1]
+        *earlier, request = self._requests["notes"]
+        # A failed build has reached no service, so the rollback undoes an earlier update.
         deployed = {version.code for version in _select(command.before.specs, "notes")}
-        if not rollback or request["code"] not in deployed:
-            # A failed build has reached no service, so the rollback undoes an earlier update.
+        if not (rollback and earlier and request["code"] in deployed):
             return
         for service, version in command.after.running.items():
             is_web = application.get_role(service) == "web"
             is_reached = command.before.specs[service].code == request["code"]
-            if is_web and not is_reached:
-                for part in RESTORABLE:
-                    rollback.restored.setdefault(part, getattr(version, part))
-                    # adr/releases.md, "Limits": under a new name, it gets the checkout's values.
-                    is_renamed = service != f"notes_{command.commit['web']}"
-                    rejected = getattr(version, part) if is_renamed else request[part]
-                    rollback.rejected.setdefault(part, rejected)
+            # adr/releases.md, "Limits": under a new name, it gets the checkout's values.
+            is_renamed = service != f"notes_{command.commit['web']}"
+            for part in RESTORABLE if is_web and not is_reached else ():
+                value = getattr(version, part)
+                # adr/releases.md, "Limits": a killed update does not record its values.
+                if value != request[part] or self.was_killed:
+                    rollback.restored.setdefault(part, value)
+                    rollback.rejected.setdefault(
+                        part, value if is_renamed else request[part]
+                    )
 
 
 def _make_release(command):

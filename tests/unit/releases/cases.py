@@ -107,7 +107,9 @@ class Stack:
                 done[name] = version
             elif not any(map(version.is_same, self.record.list_working(name)[:1])):
                 self.record.tried_newer.append(name)
-        if failed:
+            if name in failed and name in self.record.services and not killed:
+                self.record.attempted[name] = version
+        if failed and not killed:
             self.record.failed = sorted(failed)
             self.record.unreleased |= done
         elif not killed:
