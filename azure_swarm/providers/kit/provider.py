@@ -201,11 +201,13 @@ class Provider(experimental.Provider):
         # The engine's default instance has no configuration.
         if self._wanted_config.keys() & table:
             known = check_table(table, present).failures if present else ()
-            for failure in check_table(table, self._wanted_config).failures:
+            given = {**self._wanted_config}
+            given.pop(_VERSION, None)
+            for failure in check_table(table, given).failures:
                 if failure in known:
                     # The current configuration worked despite the same failure, so only warn.
                     self._log.warn(request.urn, failure.reason)
-                elif failure.path != _VERSION:
+                else:
                     refusal = experimental.CheckFailure(failure.path, failure.reason)
                     failures.append(refusal)
 

@@ -1,5 +1,6 @@
 """The swarm provider as the engine runs it: its executable, spoken to over gRPC."""
 
+import asyncio
 import contextlib
 import json
 import os
@@ -7,6 +8,7 @@ import pathlib
 import subprocess
 from concurrent import futures
 from typing import Any
+from unittest import mock
 
 import asyncssh
 import grpc
@@ -15,7 +17,7 @@ from google.protobuf import empty_pb2, json_format
 from pulumi.runtime.proto import provider_pb2
 
 import azure_swarm
-from azure_swarm.providers.kit import wire
+from azure_swarm.providers.kit import provider, wire
 from azure_swarm.providers.swarm import plugin
 from tests.doubles.plugin_client import run_command
 
@@ -514,3 +516,16 @@ def test_the_configuration_is_checked(swarm, old, new, failures):
     answer = swarm.stub.CheckConfig(request)
 
     assert {failure.property: failure.reason for failure in answer.failures} == failures
+
+
+@pytest.mark.parametrize(("key", "warnings"), [("version", 0), ("jumpHosts", 1)])
+def test_only_a_key_of_the_program_causes_a_warning_in_a_later_update(key, warnings):
+    log = mock.Mock()
+    config = wire.to_wire_map({**_CONFIG, key: "0.1.0"})
+    request = mock.Mock(old_inputs=config, new_inputs=config)
+
+    asyncio.run(
+        provider.Provider(plugin.make_plugin(), log, None).check_config(request)
+    )
+
+    assert log.warn.call_count == warnings
