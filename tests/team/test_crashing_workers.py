@@ -111,13 +111,17 @@ def test_raising_the_version_changes_no_worker_and_keeps_a_rollback(fast_lab):
 @pytest.mark.long
 def test_the_watch_of_a_raised_version_is_no_drift_and_applies_to_the_next_release(lab):
     ada = start(lab, {"worker": worker()}, defaultsVersion=2)
+    tasks = lab.tasks("notes_worker")
     ada.set("dev", defaultsVersion=3)
 
     raised = ada.must("up --yes")
     ada.must("drift")
     change(ada, worker=worker(_CRASHES))
 
-    assert "notes_worker" not in raised.text
+    # docs/upgrade.md: the image is built once more, but its service does not change.
+    assert "service notes_worker" not in raised.text
+    assert "Rollout" not in raised.text
+    assert lab.tasks("notes_worker") == tasks
     assert _RESTORED in ada.run("up --yes").text
 
 
