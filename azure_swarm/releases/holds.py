@@ -78,7 +78,7 @@ def _decide_group(
     held = {}
     is_fixed = False
     for member in group:
-        hold = stored.holds.get(member.name) or _hold_attempt(update, member, declared)
+        hold = stored.holds.get(member.name)
         if hold and (update.keeps_images or _is_rejected(update, hold, member)):
             rejected = [one.add_aliases(member.version) for one in hold.rejected]
             held[member.name] = dataclasses.replace(hold, rejected=rejected)
@@ -96,23 +96,6 @@ def _decide_group(
         if is_due and (hold := _extend(stored, others, member, declared)):
             held[member.name] = hold
     return held
-
-
-def _hold_attempt(
-    update: updates.Update, member: Candidate, declared: Collection[str]
-) -> record.Hold | None:
-    """Return a hold for a service whose update failed, if a rollback has rejected that source.
-
-    It rejects the values of the failed update, so a later edit counts as it does for the others.
-    """
-    stored = update.record
-    attempted = stored.attempted.get(member.name)
-    source = member.version.source
-    if not attempted or not (update.keeps_images or attempted.has_source(source)):
-        return None
-    former = dataclasses.replace(member, version=attempted)
-    others = _list_matching(stored, former, declared)
-    return _extend(stored, others, former, declared) if others else None
 
 
 def _is_rejected(update: updates.Update, hold: record.Hold, member: Candidate) -> bool:
@@ -173,10 +156,7 @@ def _extend(
             return None
         parts = {**_find_former_port(stored, model, member, declared), **parts}
         target = wanted.roll_back(model.target, parts)
-    elif target.has_source(wanted.source) and not model.target.has_source(
-        wanted.source
-    ):
-        # It had this source before the rejected release.
+    elif model.spares(target, wanted.source):
         return None
 
     rejected = _list_rejected(model, wanted, target)
@@ -194,15 +174,7 @@ def _list_rejected(
     # If only the compose files had changed, an edit since then may have fixed these values.
     is_edited = not any(one.has_content(wanted.source) for one in model.rejected)
     undone = target if is_edited and _is_rebuild(model) else wanted
-    return [
-        dataclasses.replace(
-            version,
-            hashes=undone.hashes,
-            values=undone.values,
-            backend_ports=undone.backend_ports,
-        )
-        for version in model.rejected
-    ]
+    return [version.take_values(undone) for version in model.rejected]
 
 
 def _find_former_port(

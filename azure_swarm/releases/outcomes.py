@@ -90,7 +90,6 @@ def make_record(outcome: Outcome) -> record.Record:
         stored.declared = []
     elif outcome.failed:
         _note_failure(outcome, stored)
-        _note_attempts(outcome, stored)
     else:
         _add_release(outcome, stored)
     return stored
@@ -210,27 +209,16 @@ def _note_failure(outcome: Outcome, stored: record.Record) -> None:
         [*outcome.failed, *filter(outcome.is_untouched, stored.failed)]
     )
     stored.released_alone = ""
+    for name in outcome.failed & stored.services.keys():
+        result = outcome.results[name]
+        if result.sent and not result.plan.image:
+            attempts = [result.service.version, *stored.attempted.get(name, ())]
+            stored.attempted[name] = versions.list_distinct(attempts)
     stored.promotion = outcome.update.ended_promotion or stored.promotion
     # `platform` must describe every image that a later update may reuse.
     if stored.platform in ("", outcome.platform):
         stored.platform = outcome.platform
         stored.unreleased |= outcome.deployed
-
-
-def _note_attempts(outcome: Outcome, stored: record.Record) -> None:
-    """Record what the failed services have requested, in case a rollback follows."""
-    for name in outcome.failed & stored.services.keys():
-        result = outcome.results[name]
-        source = result.service.version.source
-        is_repeated = name in stored.attempted and stored.attempted[name].has_source(
-            source
-        )
-        # Corrected values that fail too must not replace those that a rollback has rejected.
-        is_fix = is_repeated and any(
-            one.rejects(source) for one in stored.holds.values()
-        )
-        if result.sent and not (result.plan.image or is_fix):
-            stored.attempted[name] = result.service.version
 
 
 def _add_release(outcome: Outcome, stored: record.Record) -> None:

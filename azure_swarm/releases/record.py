@@ -108,6 +108,10 @@ class Hold:
         """True if a rejected version has this image source, whatever its values."""
         return any(version.has_source(source) for version in self.rejected)
 
+    def spares(self, restored: versions.Version, source: str) -> bool:
+        """True if another service had a source already in the release that this hold restores."""
+        return restored.has_source(source) and not self.target.has_source(source)
+
     def applies_to_source(self, source: str) -> bool:
         """True if this hold applies to an image source, provided that no value was edited."""
         return self.applies_to(versions.Version("", source))
@@ -188,8 +192,10 @@ class Record:
     """The versions that have succeeded since then, in updates that made no release."""
     failed: list[str] = dataclasses.field(default_factory=list)
     """The services that the last update failed to deploy."""
-    attempted: dict[str, versions.Version] = dataclasses.field(default_factory=dict)
-    """The versions that failed updates requested in vain, until the service is released again."""
+    attempted: dict[str, list[versions.Version]] = dataclasses.field(
+        default_factory=dict
+    )
+    """The versions that each service has failed to get since its release, the newest first."""
     tried_newer: list[str] = dataclasses.field(default_factory=list)
     """The services that may have run newer code than their last successful version."""
     rolled_back: dict[str, int] = dataclasses.field(default_factory=dict)
@@ -502,14 +508,40 @@ class Record:
                 ]
             candidates += earlier.rejected
 
-        rejected: list[versions.Version] = []
-        for version in candidates:
-            if version not in rejected and version.differs_from(target):
-                rejected.append(version)
-        if rejected:
+        distinct = versions.list_distinct(candidates)
+        if rejected := [
+            version for version in distinct if version.differs_from(target)
+        ]:
             self.holds[name] = Hold(release.number, target, rejected, is_suspended)
         self.services[name] = target if is_suspended else running.roll_back(target)
         self.unreleased.pop(name, None)
+
+    def reject_attempts(
+        self, name: str, release: Release, *, is_suspended: bool
+    ) -> None:
+        """Hold a service against its failed attempts with a source that a rollback has rejected.
+
+        A failed or skipped service has nothing to restore. Without this hold, a later update
+        could not tell its rejected values from later edits.
+        """
+        target = release.services[name]
+        own = select(self.holds, get_application(name)).values()
+        for attempt in reversed(self.attempted[name]):
+            images = [
+                version
+                for hold in own
+                if hold.replaces_image and not hold.spares(target, attempt.source)
+                for version in hold.rejected
+                if version.has_source(attempt.source)
+            ]
+            if images:
+                hold = self.holds.get(
+                    name, Hold(release.number, target, [], is_suspended)
+                )
+                rejected = versions.list_distinct(
+                    [images[0].take_values(attempt), *hold.rejected]
+                )
+                self.holds[name] = dataclasses.replace(hold, rejected=rejected)
 
 
 def get_application(service: str) -> str:

@@ -89,8 +89,9 @@ def decode(outputs: Mapping[str, Any]) -> record.Record:
         holder["services"] = {
             name: known[key] for name, key in holder["services"].items()
         }
-    for field in ("unreleased", "attempted"):
-        data[field] = {name: known[key] for name, key in data.get(field, {}).items()}
+    data["unreleased"] = {name: known[key] for name, key in data["unreleased"].items()}
+    for name, keys in data.get("attempted", {}).items():
+        data["attempted"][name] = [known[key] for key in keys]
     # 0.3.0 does not record which of the failed services had newer code.
     data.setdefault("tried_newer", list(data.get("failed", ())))
     for release in data["releases"]:

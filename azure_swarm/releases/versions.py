@@ -180,6 +180,15 @@ class Version:
         }
         return dataclasses.replace(self, hashes={**self.hashes, **renewed})
 
+    def take_values(self, other: Version) -> Version:
+        """Return this version's image with the configuration of another version."""
+        return dataclasses.replace(
+            self,
+            hashes=other.hashes,
+            values=other.values,
+            backend_ports=other.backend_ports,
+        )
+
     def can_restore(self, part: str) -> bool:
         """True if a rollback can restore a spec field: its value was recorded, or it was unset."""
         return part in self.values or part not in self.hashes
@@ -252,6 +261,13 @@ def _has_only_longer_start(version: Version, earlier: Version) -> bool:
     return is_long and _differ_only_in_start(
         check, earlier.values.get(HEALTH_CHECK, {})
     )
+
+
+def list_distinct(candidates: Sequence[Version]) -> list[Version]:
+    """List versions in their order, without repetitions."""
+    return [
+        one for index, one in enumerate(candidates) if one not in candidates[:index]
+    ]
 
 
 def is_same_image(image: str, other: str) -> bool:

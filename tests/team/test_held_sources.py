@@ -8,6 +8,7 @@ from azure_swarm.engine_api import Service
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import failed_runs
 from azure_swarm.releases import origins, record, versions
+from tests import variations
 from tests.team import notes, one_source, released_version
 from tests.team.lab import FAST
 from tests.team.one_source import PROMOTE, STACKS, Team
@@ -339,20 +340,51 @@ def test_edits_after_the_rollback_of_a_failed_update_are_no_fix(fast_lab, comman
     assert team.serving() == {"v1"}
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("version", ["v2", "v3"])
-def test_two_failed_updates_both_stay_rolled_back(fast_lab, version):
+@pytest.mark.parametrize("second", variations.sample(["v2", "v3"], 2))
+def test_two_failed_updates_both_stay_rolled_back(fast_lab, second):
     team = Team(fast_lab)
     team.release("v1")
-    for failing in ("v2", "v3"):
-        team.edit("web", environment={"MODE": failing})
-        _roll_back_a_failed_update(team, None, failing)
-    team.edit("web", environment={"MODE": version})
+    team.edit("web", environment={"MODE": "first"})
+    _roll_back_a_failed_update(team, None)
+    team.edit("web", environment={"MODE": "second"})
+    _roll_back_a_failed_update(team, None, second)
 
-    team.release(version)
+    team.ada.must("up --yes")
+    assert team.serving() == {"v1"}
+    team.edit("web", environment={"MODE": "first"})
+    team.release("v2")
 
     assert team.serving() == {"v1"}
     assert not notes.read_web(fast_lab).environment
+
+
+def test_one_rollback_rejects_every_attempt_of_a_failed_update(fast_lab):
+    team = Team(fast_lab)
+    team.release("v1")
+    team.fail_migration("v2")
+    team.commit("v2")
+    assert team.ada.run("up --yes").code == 1
+    team.edit("web", environment={"DEBUG": "1"})
+    _roll_back_a_failed_update(team, ["migrate"])
+    team.edit("web", environment={})
+
+    team.ada.must("up --yes")
+
+    assert team.serving() == {"v1"}
+
+
+@pytest.mark.long
+def test_an_earlier_rollback_does_not_hide_the_values_of_a_failed_update(fast_lab):
+    team = Team(fast_lab)
+    team.release("v1", "v2")
+    team.ada.must("rollback --yes")
+    _roll_back_a_failed_update(team, None, "v3")
+    team.edit("web", environment={"LEVEL": "debug"})
+
+    team.ada.must("up --yes")
+
+    assert notes.read_web(fast_lab).environment == ["LEVEL=debug"]
+    assert team.serving() == {"v1"}
 
 
 def test_a_fixed_variable_ends_the_rollback_of_a_failed_update(fast_lab):

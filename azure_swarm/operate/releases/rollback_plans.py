@@ -397,6 +397,7 @@ class Planner:
         for name, release in plan.jobs.items():
             stored.roll_back(name, self.running[name], release, is_suspended=True)
         self._hold_unchanged(plan)
+        self._hold_failed(plan)
         # Running a suspended job again undoes nothing.
         undone = [name for name, step in plan.steps.items() if not step.resumes]
         changed = set(map(record.get_application, [*undone, *plan.left]))
@@ -416,6 +417,15 @@ class Planner:
                 del stored.rolled_back[key]
             elif key in changed:
                 stored.rolled_back[key] = stored.newest
+
+    def _hold_failed(self, plan: Plan) -> None:
+        """Reject what failed updates were to give to services, except to databases."""
+        for name in sorted(self.record.attempted.keys() & self.running.keys()):
+            release = plan.targets.get(record.get_application(name))
+            is_database = databases.is_database(self.survey.services[name])
+            if release and name in release.services and not is_database:
+                is_job = name in self.one_off
+                self.record.reject_attempts(name, release, is_suspended=is_job)
 
     def _hold_unchanged(self, plan: Plan) -> None:
         """Keep the next `up` from redeploying a bad image to services that are already rolled back.

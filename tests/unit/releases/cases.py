@@ -108,7 +108,7 @@ class Stack:
             elif not any(map(version.is_same, self.record.list_working(name)[:1])):
                 self.record.tried_newer.append(name)
             if name in failed and name in self.record.services and not killed:
-                self.record.attempted[name] = version
+                self.record.attempted[name] = [version]
         if failed and not killed:
             self.record.failed = sorted(failed)
             self.record.unreleased |= done
@@ -136,6 +136,9 @@ class Stack:
                     spec = versions.replace_parts(spec, parts, dict)
                     self.specs[name] = versions.replace_image(spec, target.image)
                     self.versions[name] = running.roll_back(target)
+        for name in self.record.attempted.keys() & release.services.keys():
+            is_job = Service(self.specs[name]).is_job
+            self.record.reject_attempts(name, release, is_suspended=is_job)
 
     def _lift(self, lift):
         for name in holds.list_lifted(self.record, set(map(qualify, lift))):

@@ -7,5 +7,5 @@ history:
   - rollback: 1
 checkout: {web: {code: v2, env: {MODE: right}}, worker: v2}
 expect:
-  web: requested
+  web: {state: requested, reasons: [ROLLBACK_ENDS]}
   worker: {state: requested, reasons: [ROLLBACK_ENDS]}
