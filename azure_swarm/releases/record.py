@@ -509,9 +509,7 @@ class Record:
             candidates += earlier.rejected
 
         distinct = versions.list_distinct(candidates)
-        if rejected := [
-            version for version in distinct if version.differs_from(target)
-        ]:
+        if rejected := [one for one in distinct if one.differs_from(target)]:
             self.holds[name] = Hold(release.number, target, rejected, is_suspended)
         self.services[name] = target if is_suspended else running.roll_back(target)
         self.unreleased.pop(name, None)
@@ -535,13 +533,11 @@ class Record:
                 if version.has_source(attempt.source)
             ]
             if images:
-                hold = self.holds.get(
-                    name, Hold(release.number, target, [], is_suspended)
-                )
-                rejected = versions.list_distinct(
-                    [images[0].take_values(attempt), *hold.rejected]
-                )
-                self.holds[name] = dataclasses.replace(hold, rejected=rejected)
+                first = Hold(release.number, target, [], is_suspended)
+                hold = self.holds.get(name, first)
+                rejected = [images[0].take_values(attempt), *hold.rejected]
+                distinct = versions.list_distinct(rejected)
+                self.holds[name] = dataclasses.replace(hold, rejected=distinct)
 
 
 def get_application(service: str) -> str:
