@@ -236,6 +236,9 @@ def _add_release(outcome: Outcome, stored: record.Record) -> None:
         or outcome.is_untouched(name)
         or record.get_application(name) in mixed
     }
+    # All other services are released or removed now.
+    for name in stored.attempted.keys() - services.keys():
+        del stored.attempted[name]
     stored.declared = sorted(services.keys() & stored.declared | outcome.results.keys())
     unreleased = {}
     for name, version in outcome.deployed.items():
@@ -245,7 +248,6 @@ def _add_release(outcome: Outcome, stored: record.Record) -> None:
         plan = outcome.results[name].plan
         services[name] = version
         stored.holds.pop(name, None)
-        stored.attempted.pop(name, None)
         if plan.hold:
             stored.holds[name] = plan.hold
             if plan.is_suspended and name in stored.services:

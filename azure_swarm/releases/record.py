@@ -254,8 +254,8 @@ class Record:
 
     def find_last_change(self, application: str) -> Release | None:
         """Return the newest release that changed an application."""
-        changes = [one for one in self.releases if application in one.previous]
-        return changes[-1] if changes else None
+        newest_first = reversed(self.releases)
+        return next((one for one in newest_first if application in one.previous), None)
 
     def find_running(self) -> Release | None:
         """Return the release that should run; None if the applications are at different ones."""
@@ -376,9 +376,6 @@ class Record:
         changed = list_applications(list_changed(self.services, services))
         self.services = dict(services)
         self.holds = {name: self.holds[name] for name in services if name in self.holds}
-        self.attempted = {
-            name: one for name, one in self.attempted.items() if name in services
-        }
         known = map(get_application, [*self.failed, *self.unreleased])
         for application in [only] if only else {*known, *self.rolled_back}:
             self._forget_failure(application)

@@ -25,10 +25,11 @@ def check_checkout(
     for name in record.list_applications(release.services):
         origin = release.get_origin(name)
         files = [one.file for one in projects[name].files] if name in projects else []
-        has_own_commit = bool(files) and name in release.applications
-        folder = files[0].parent if has_own_commit else root
-        own_commit = origin.files_commit or origin.commit
-        commit = own_commit if has_own_commit else release.origin.commit
+        folder = root
+        commit = release.origin.commit
+        if files and name in release.applications:
+            folder = files[0].parent
+            commit = origin.files_commit or origin.commit
         # An update that changes no service makes no release, but has tested its commit too.
         tested = [commit, *(stored.checkouts.get(name, ()) if is_running else ())]
         subject = f"commit {commit[:10] or 'unknown'} of release {release.number}"

@@ -190,7 +190,7 @@ def _complete(stored: record.Record) -> None:
     """Add the deployed services' configuration to a current release that lists only images."""
     for name, version in stored.services.items():
         release = stored.find_current(record.get_application(name))
-        known = release.services.get(name) if release else None
+        known = release and release.services.get(name)
         if release and known and not known.hashes and known.is_same(version):
             services = {**release.services, name: version}
             index = stored.releases.index(release)
@@ -248,7 +248,7 @@ def _add_last_update(
     is_first: bool,
 ) -> None:
     updates = history.list_successes(stack)
-    last = updates[0] if updates else {}
+    last = next(iter(updates), {})
     if not stored.releases:
         # Before format 3, only the settings in Pulumi's history listed promotions.
         for update in reversed(updates):

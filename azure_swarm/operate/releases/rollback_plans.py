@@ -188,7 +188,6 @@ class Planner:
                 self._plan_service(plan, name, release, name in named)
                 self._note_later_settings(plan, name, release)
         self._add_blocked(plan)
-        self._note_created(plan)
 
         marks = self.record.rolled_back
         is_repeated = any(marks.get(key) == targets[key].number for key in targets)
@@ -279,9 +278,7 @@ class Planner:
         running = self.running[name]
         target = release.services.get(name)
         if target is None:
-            plan.left[name] = _ADDED_LATER.format(name)
-            if name in self.one_off:
-                plan.jobs[name] = release
+            self._leave_alone(plan, name, _ADDED_LATER.format(name))
             return
 
         is_suspended = name in self._suspended
@@ -289,9 +286,7 @@ class Planner:
         exemption = self._find_exemption(name, target)
         if is_due and exemption and not is_named:
             option = self._stack.hints.option("SERVICE", name)
-            plan.left[name] = f"{exemption} To include it, add {option}."
-            if name in self.one_off:
-                plan.jobs[name] = release
+            self._leave_alone(plan, name, f"{exemption} To include it, add {option}.")
             return
 
         parts = target.list_restorable(running)
@@ -307,6 +302,12 @@ class Planner:
             plan.left[name] = f"These changes of {name} are not rolled back: {kept}."
             if is_remounted:
                 plan.left[name] += f" {KEEP_MOUNTS}"
+
+    def _leave_alone(self, plan: Plan, name: str, reason: str) -> None:
+        """Leave a service out of the rollback. A one-off job is suspended instead."""
+        plan.left[name] = reason
+        if name in self.one_off:
+            plan.jobs[name] = plan.targets[record.get_application(name)]
 
     def _note_later_settings(
         self, plan: Plan, name: str, target: record.Release
@@ -347,25 +348,22 @@ class Planner:
         return ""
 
     def _add_blocked(self, plan: Plan) -> None:
-        """Record in the plan which services will still be broken or missing after the rollback."""
+        """Record in the plan which services will still be broken, missing or unrecorded."""
         deviating = self.list_deviating()
         for name in sorted(plan.left.keys() - plan.steps.keys()):
             if self.entries[name].get("initErrors") and name in deviating:
                 plan.blocked.append(name)
+        # The state does not have a service that a killed update has created.
+        created = (self.survey.services.keys() & self._pending) - self.entries.keys()
         for application, release in plan.targets.items():
+            for name in record.select(dict.fromkeys(sorted(created)), application):
+                plan.left[name] = _ADDED_LATER.format(name)
             released = record.select(release.services, application)
             for name in sorted(released.keys() - self.running.keys()):
                 plan.left[name] = (
                     f"Service {name} no longer exists, and is not recreated."
                 )
                 plan.blocked.append(name)
-
-    def _note_created(self, plan: Plan) -> None:
-        """Name the services that a killed update has created, which the state does not have."""
-        created = (self.survey.services.keys() & self._pending) - self.entries.keys()
-        for name in sorted(created - plan.left.keys()):
-            if record.get_application(name) in plan.targets:
-                plan.left[name] = _ADDED_LATER.format(name)
 
     def _require_effect(self, plan: Plan, *, is_explicit: bool) -> None:
         """Refuse a rollback that updates no service, unless the requested release already runs."""
