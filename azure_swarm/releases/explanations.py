@@ -136,13 +136,12 @@ class Explainer:
             f"{', '.join(names)}, until {end}."
         )
 
+        restored = self._stored.get_restored(hold)
         for service in sorted(services, key=lambda one: one.name):
             is_suspended = self._holds[service.name].is_suspended
             if is_suspended and not service.spec.is_on_every_node:
                 text += f" Job '{service.name}' does not run."
-            elif not is_suspended and service.name not in self._stored.get_restored(
-                hold
-            ):
+            elif not is_suspended and service.name not in restored:
                 text += (
                     f" Service '{service.name}' is newer, and gets the code of that release. "
                     "If it cannot run on that code, set its replicas to 0 until then."
