@@ -5,6 +5,7 @@ A project adopts it by raising the setting, never by an upgrade alone.
 """
 
 import dataclasses
+import decimal
 
 SETTING = "defaultsVersion"
 OLDEST = 1
@@ -17,6 +18,11 @@ REGION = "westeurope"
 def normalize_region(region: object) -> str:
     """Return a region's name as in Azure's API, which also accepts `East US`; empty for None."""
     return str(region or "").replace(" ", "").lower()
+
+
+def parse(setting: str | float) -> Defaults:
+    """Return the defaults that the setting selects. Pulumi accepts 3, "3" and 3.0."""
+    return Defaults(int(decimal.Decimal(setting)))
 
 
 @dataclasses.dataclass(frozen=True)

@@ -126,7 +126,7 @@ def read_all(
         for given in (_read_declared(folder), read(stack, folder, file)):
             settings |= {key: item for key, item in given.items() if item is not None}
     if not settings["location"]:
-        version = defaults.Defaults(int(float(settings[defaults.SETTING])))
+        version = defaults.parse(settings[defaults.SETTING])
         configured = defaults.normalize_region(settings.get("azure-native:location"))
         settings["location"] = version.choose_region(configured)
     return settings
@@ -235,13 +235,13 @@ def _require_values(
     # With a schema, Pulumi refuses these too, but does not show the value.
     for key, default in _read_defaults().items():
         value = settings.get(key)
-        # An encrypted value is a map, and None means the default.
-        if type(default) not in _SCALARS or isinstance(value, dict | None):
-            continue
-        pattern, kind = _SCALARS[type(default)]
-        text = str(value).lower() if isinstance(value, bool) else str(value)
-        if not pattern.fullmatch(text):
-            raise operate.ToolError(f"{where}{key} must be {kind}; got {text!r}.")
+        is_encrypted = isinstance(value, dict) and "secure" in value
+        # The commands need the version of the defaults before Pulumi decrypts anything.
+        if type(default) in _SCALARS and (key == defaults.SETTING or not is_encrypted):
+            _require_scalar(f"{where}{key}", value, type(default))
+    if settings.get(defaults.SETTING) is None:
+        version = _read_declared(project.folder).get(defaults.SETTING)
+        _require_scalar(f"{projects.FILE}: {defaults.SETTING}", version, int)
 
     # Pulumi would pass 3.0 to the program as 3.
     variables = pulumi_files.decrypt(settings.get("variables"))
@@ -264,6 +264,18 @@ def _require_values(
             raise operate.ToolError(
                 f"{where}{key} must be encrypted; set each {what} with {command}."
             )
+
+
+def _require_scalar(where: str, value: Any, kind: type) -> None:
+    """Raise a `ToolError` unless a value has this type, or is None, which means the default."""
+    pattern, expected = _SCALARS[kind]
+    text = str(value).lower() if isinstance(value, bool) else str(value)
+    if value is None or pattern.fullmatch(text):
+        return
+    found = repr(text)
+    if isinstance(value, dict):
+        found = "an encrypted value" if "secure" in value else "a map"
+    raise operate.ToolError(f"{where} must be {expected}; got {found}.")
 
 
 def require_operator(stack: str, folder: pathlib.Path) -> None:

@@ -105,7 +105,7 @@ class Stack:
 
         Raise a `ToolError` if the settings are invalid.
         """
-        return defaults.Defaults(int(float(self.settings[defaults.SETTING])))
+        return defaults.parse(self.settings[defaults.SETTING])
 
     @property
     def region(self) -> str:
