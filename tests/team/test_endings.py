@@ -4,7 +4,7 @@ import pytest
 
 from azure_swarm.operate.health import endpoints
 from tests.doubles import memory_volumes
-from tests.team import notes
+from tests.team import notes, outages
 from tests.team.lab import WEB
 
 SERVICES = {"web": WEB | {"ports": ["80:80"]}, "db": notes.DATABASE}
@@ -64,6 +64,35 @@ def test_an_applied_change_is_no_success_while_a_url_fails(ada, monkeypatch):
     assert ada.lab.machines["dev"].volumes.read_disk("notes_data")[0] == -1
 
 
+def respond_late(monkeypatch):
+    """Respond only to a probe that waits for the load balancer, and list how long each may wait."""
+    waits = []
+
+    async def probe(urls, seconds=0):
+        waits.append(seconds)
+        closed = endpoints.Answer("closed", False, responded=False)
+        answer = endpoints.Answer("200 OK", True) if seconds >= 15 else closed
+        return dict.fromkeys(urls, answer)
+
+    monkeypatch.setattr(endpoints, "probe_all", probe)
+    return waits
+
+
+def test_a_failed_update_waits_until_the_load_balancer_uses_the_restored_service(
+    ada, monkeypatch
+):
+    ada.lab.fails = lambda container: ada.lab.describe(container["Image"]) == "v2"
+    waits = respond_late(monkeypatch)
+
+    failed = ada.run("up --yes")
+
+    assert failed.code == 1
+    assert failed.last.startswith("Serving, but the last update failed to deploy")
+    waits.clear()
+    assert "Down: " in ada.run("drift").text
+    assert not any(waits)
+
+
 def test_an_incomplete_rollback_ends_with_the_verdict(ada):
     ada.must("up --yes")
     ada.lab.fails = lambda container: ada.lab.describe(container["Image"]) != "v2"
@@ -75,6 +104,16 @@ def test_an_incomplete_rollback_ends_with_the_verdict(ada):
     assert "The rollback to release 1 is incomplete." in rolled_back.text
     assert rolled_back.last == verdict
     assert not verdict.startswith("Healthy")
+
+
+def test_a_failed_update_does_not_wait_for_a_url_whose_host_is_down(ada, monkeypatch):
+    outages.Outages(ada.lab, monkeypatch).hang("manager-0")
+    waits = respond_late(monkeypatch)
+
+    failed = ada.run("up --yes")
+
+    assert failed.last.startswith("Down: host manager-0-")
+    assert waits == [0]
 
 
 @pytest.mark.long

@@ -13,7 +13,7 @@ from azure_swarm.operate.stacks import Stack
 def run(stack: Stack, as_json: bool = False) -> int:
     """Print the stack's drift, and return 1 if there is any or the check was incomplete."""
     if not as_json:
-        deployed.show_verdict(stack)
+        deployed.show_verdict(stack, seconds=0)
     report = drift.check(stack)
     summary = _summarize(stack, report)
     if as_json:

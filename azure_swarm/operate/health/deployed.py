@@ -9,6 +9,7 @@ from azure_swarm import operate
 from azure_swarm.engine_api import rollout_status
 from azure_swarm.operate import messages, terminal
 from azure_swarm.operate.health import (
+    causes,
     endpoints,
     inspection,
     replica_checks,
@@ -27,6 +28,7 @@ from azure_swarm.providers.swarm.transport.hosts import Hosts
 # Caddy requests certificates at startup, and again after 1, 3 and 5 minutes. The requests fail
 # until the proxies serve port 80, which they take over from an older proxy one host at a time.
 _SITES_SECONDS = 300.0
+_BALANCER_SECONDS = 30.0
 _SETTLING_SECONDS = 60.0
 _PAUSE_SECONDS = 2.0
 _PROGRESS_SECONDS = 10.0
@@ -46,17 +48,40 @@ def show_outputs(stack: Stack) -> None:
         terminal.show(f"{status.tabulate_outputs(read_status(cluster))}\n")
 
 
-def show_verdict(stack: Stack) -> None:
-    """Print the verdict on each deployed cluster, without waiting and without advice."""
+def show_verdict(stack: Stack, seconds: float = _BALANCER_SECONDS) -> None:
+    """Print the verdict on each deployed cluster, without advice.
+
+    A failed command may just have restarted a service, so the load balancer gets `seconds`
+    to use its hosts again.
+    """
     try:
         for cluster in stack.list_chosen():
             if cluster.outputs and cluster.swarm.nodes:
-                line = verdicts.make(inspection.observe_health(cluster)).make_line()
+                seen = inspection.observe_health(cluster)
+                seen = _wait_for_balancer(cluster, seen, seconds)
+                line = verdicts.make(seen).make_line()
                 terminal.say(
                     f"Cluster {cluster.cluster}: {line}" if cluster.cluster else line
                 )
     except (operate.ToolError, kit.ResourceError) as error:
         terminal.log(f"The health of the stack could not be read: {error}")
+
+
+def _wait_for_balancer(stack: Stack, seen: Observation, seconds: float) -> Observation:
+    """Probe the URLs again that do not respond although no other problem explains that."""
+    problems = verdicts.make(seen).problems
+    unexplained = {topic for problem in problems for topic in problem.about}
+    urls = {
+        name: seen.urls[name]
+        for name, answer in seen.answers.items()
+        if causes.url(name) in unexplained and not answer.responded
+    }
+    if not urls or not seconds:
+        return seen
+
+    terminal.log("Waiting for the load balancer to use the hosts.")
+    answers = tunnels.run(stack, endpoints.probe_all(urls, seconds))
+    return dataclasses.replace(seen, answers={**seen.answers, **answers})
 
 
 def wait_and_show(stack: Stack, seconds: float) -> int:
