@@ -85,7 +85,7 @@ class User:
 
     def commit(self):
         self.run("git", "add", "--all")
-        self.run("git", "commit", "--message=All")
+        self.run("git", "commit", "--allow-empty", "--message=All")
 
     def list_changes(self):
         return self.run("git", "status", "--short", "--untracked-files").splitlines()

@@ -442,6 +442,7 @@ def test_prod_is_previewed_on_azure_and_changed_only_with_consent(
         ("config", "set", "--secret", "--path", "secrets.db_password", "of-prod"),
     ):
         operator.run("azure-swarm", "pulumi", *words, *prod)
+    user.commit()
 
     preview = operator.run("azure-swarm", "preview", *prod)
     refusals = [operator.start("azure-swarm", word, *prod) for word in ("up", "down")]
