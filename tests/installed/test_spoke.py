@@ -138,8 +138,20 @@ def test_only_a_client_in_an_allowed_network_gets_a_response(dev):
     assert send(dev, source=home.CLIENT_ADDRESS) is None
 
 
-def test_a_container_writes_a_blob_with_the_identity(user, dev):
-    status, url = send(dev, "first")
+@pytest.fixture(scope="module")
+def first_note(dev):
+    """The response to the first note of dev."""
+    return send(dev, "first")
+
+
+@pytest.fixture(scope="module")
+def backup(user, first_note):
+    """The stack dev has a backup with its first note."""
+    user.run("azure-swarm", "backup", "-s", "dev")
+
+
+def test_a_container_writes_a_blob_with_the_identity(user, first_note):
+    status, url = first_note
 
     assert status == 201, url
     assert read_blob(user, url) == "first"
@@ -165,8 +177,7 @@ def test_the_verdict_is_healthy_although_this_machine_is_no_client(user, dev):
     assert "The probes went through the hosts" in printed
 
 
-def test_every_resource_that_takes_tags_has_them(user, dev):
-    user.run("azure-swarm", "backup", "-s", "dev")
+def test_every_resource_that_takes_tags_has_them(user, backup):
     hub = list_hub_ids(user)
 
     tagged = {
@@ -188,7 +199,7 @@ def other(user, dev):
 
 
 @pytest.mark.long
-def test_each_stack_restores_its_own_backup(user, dev, other):
+def test_each_stack_restores_its_own_backup(user, dev, backup, other):
     assert send(other, "other")[0] == 201
     user.run("azure-swarm", "backup", "-s", "test")
     with (user.repository / "hub/__main__.py").open("a") as program:
