@@ -107,8 +107,9 @@ def test_a_release_is_rolled_back(user, url):
 
     guide.follow(user, "docs/releases.md#roll-back")
 
-    program.write_text(program.read_text().replace('"second"', '"first"'))
     assert json.loads(waiting.read_page(url)) == "first"
+    program.write_text(program.read_text().replace('"second"', '"first"'))
+    assert "The rollback of service 'notes_web' ends" in user.run("azure-swarm", "up")
 
 
 def test_a_volume_is_restored_and_copied(user, url):
