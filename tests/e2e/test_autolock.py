@@ -98,7 +98,7 @@ def test_a_reboot_unlocks_each_manager_before_the_next(locking):
 
     output = locking.make("reboot")
 
-    assert output.count(": unlock\n") == len(MANAGERS)
+    assert output.count(": unlocking the swarm (") == len(MANAGERS)
     assert_healthy(locking)
 
 
