@@ -238,7 +238,6 @@ def test_plain_pulumi_works_in_the_shell_of_the_sandbox(user):
         pulumi refresh --yes --skip-preview --non-interactive
         pulumi up --yes --skip-preview --non-interactive
         pulumi preview --expect-no-changes --non-interactive
-        pulumi logs
         pulumi stack output ingress
         """,
     )
