@@ -392,17 +392,25 @@ def forget(
 
     State-only entries, such as components and keys, have no real resource behind them.
     If a moved component stayed in the state, its alias would not apply to its children.
+    An entry that the update has replaced returns, unless something uses its replacement.
     """
     result = copy.deepcopy(dict(export))
     kept: list[_Resource] = []
     needed: set[str] = set()
+    replaced: dict[str, _Resource] = {}
     # Iterate in reverse, because a resource is listed after all its dependencies.
     for resource in reversed(result["deployment"]["resources"]):
         urn = resource["urn"]
         kind = resource["type"]
         only_in_state = kind.startswith(state.VIRTUAL_TYPES) or kind in _TEXTS
-        if only_in_state and urn in created and urn not in needed:
-            continue
+        if only_in_state and urn in created:
+            if resource.get("delete"):
+                # Only the entries between this one and its replacement use the replacement.
+                replaced[urn] = resource
+                needed.discard(urn)
+            elif urn not in needed:
+                replaced.get(urn, {}).pop("delete", None)
+                continue
 
         kept.insert(0, resource)
         needed.add(resource.get("parent", ""))

@@ -476,6 +476,23 @@ def test_a_refused_run_leaves_no_keys_and_components_that_nothing_uses():
     assert kept == make_export(stack, used, vault)
 
 
+def test_a_refused_run_undoes_a_replacement_unless_something_uses_it():
+    authority = {"urn": "urn:k", "type": "swarm:index:SshAuthority"}
+    old = {"urn": "urn:i", "type": "swarm:index:HostIdentity"}
+    new = {**old, "dependencies": ["urn:k"]}
+    replaced = {**old, "delete": True}
+    machine = {
+        "urn": "urn:m",
+        "type": "azure-native:compute:VirtualMachine",
+        "dependencies": ["urn:i"],
+    }
+    unused = make_export(authority, new, replaced, machine)
+    used = make_export(authority, new, machine, replaced)
+
+    assert takeover.forget(unused, {"urn:k", "urn:i"}) == make_export(old, machine)
+    assert takeover.forget(used, {"urn:k", "urn:i", "urn:m"}) == used
+
+
 def test_all_types_that_exist_only_in_a_state_are_known():
     types = plugin.make_plugin().types
 
