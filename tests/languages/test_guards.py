@@ -153,7 +153,7 @@ def test_advice_names_the_inputs_of_a_program_in_yaml(program):
     program.write_environment(**{key: json.loads(value) for key, value in advice})
     after = program.stack._run("preview").stdout
 
-    assert sorted(advice) == [("defaultsVersion", "2"), ("publicPorts", '["80"]')]
+    assert sorted(advice) == [("defaultsVersion", "3"), ("publicPorts", '["80"]')]
     assert "publicPorts keeps TCP port 6379 of web_db closed" in after
     assert "in your program" not in after
 
