@@ -10,7 +10,7 @@ from azure_swarm.operate.deployment import repairs, runs
 from azure_swarm.operate.display import runners
 from azure_swarm.operate.hosts import power
 from azure_swarm.operate.releases import records
-from azure_swarm.operate.stack import pulumi_cli, state, takeover
+from azure_swarm.operate.stack import moves, pulumi_cli, state, takeover
 from azure_swarm.operate.stacks import Stack
 
 # Part of azure-native's error message for a resource that already exists.
@@ -92,12 +92,13 @@ def _adopt(stack: Stack, existing: Collection[str], report: pulumi_cli.Report) -
     """Add resources that already exist on Azure to the state, and return an exit code."""
     export = stack.whole_export
     subscription = stack.cloud.find_subscription(stack.name)
+    changed = {change.urn for change in report.changes}
     try:
         plan = stack.pulumi.read_plan()
+        changed |= moves.list_leftovers(export, plan)
         pending = takeover.add_existing(export, plan, sorted(existing), subscription)
         dns_zone.refuse_foreign(pending, subscription, stack.cloud)
     except operate.ToolError:
-        changed = {change.urn for change in report.changes}
         stack.replace_state(export, takeover.forget(export, changed))
         raise
 

@@ -33,7 +33,7 @@ from typing import Any
 
 from azure_swarm import operate, wording
 from azure_swarm.arm import catalogue, shares
-from azure_swarm.operate.stack import state
+from azure_swarm.operate.stack import moves, state
 
 _Resource = dict[str, Any]
 _GROUP = "azure-native:resources:ResourceGroup"
@@ -402,8 +402,9 @@ def forget(
     for resource in reversed(result["deployment"]["resources"]):
         urn = resource["urn"]
         kind = resource["type"]
+        is_component = resource.get("custom") is False
         only_in_state = kind.startswith(state.VIRTUAL_TYPES) or kind in _TEXTS
-        if only_in_state and urn in created:
+        if (is_component or only_in_state) and urn in created:
             if resource.get("delete"):
                 # Only the entries between this one and its replacement use the replacement.
                 replaced[urn] = resource
@@ -431,16 +432,12 @@ def _find_refusal(
     """Return the reason why an Azure resource must not be imported, or an empty string."""
     ids = _index_ids(resources)
     if owner := ids.get(resource_id.lower()):
-        old, new = _find_move(owner, resource, resources)
-        if old == new:
+        if owner["urn"] == resource["urn"]:
             return (
-                f"{new} must be replaced, but Azure does not allow two resources with "
-                "the same name. Give the new resource another name."
+                f"{owner['urn']} must be replaced, but Azure does not allow two resources "
+                "with the same name. Give the new resource another name."
             )
-        return (
-            f"The program has moved {old}. "
-            f"To keep the resource, add aliases=['{old}'] to the resource options of {new}."
-        )
+        return moves.advise_alias(owner, resource, resources)
 
     if _get_token(resource) == catalogue.RECORD:
         return ""
@@ -471,22 +468,3 @@ def _find_refusal(
             f"use {wording.spell('existingResourceGroup')} instead."
         )
     return refusal
-
-
-def _find_move(
-    old: _Resource,
-    new: _Resource,
-    resources: list[_Resource],
-) -> tuple[str, str]:
-    """Return the old and new URN of the outermost resource that has moved in the program.
-
-    An alias on a component applies to all of its children.
-    """
-    known = {resource["urn"]: resource for resource in resources}
-    old_parent = known.get(old.get("parent", ""))
-    new_parent = known.get(new.get("parent", ""))
-    if old_parent and new_parent:
-        has_moved = old_parent is not new_parent
-        if has_moved and old_parent["type"] == new_parent["type"]:
-            return _find_move(old_parent, new_parent, resources)
-    return old["urn"], new["urn"]
