@@ -28,6 +28,8 @@ SOURCE = "/srv/azure-swarm"
 MOVED = "/srv/a path with spaces"
 CACHE = "/srv/cache"
 PYTHON = pathlib.Path(sys.executable).resolve()
+MOUNT_PYTHON = f"--volume={PYTHON.parents[1]}:{PYTHON.parents[1]}:ro"
+LINK_PYTHON = ("ln", "--symbolic", str(PYTHON), "/usr/local/bin")
 LABEL = "azure-swarm.setup-test"
 # How this machine reaches package registries: proxies, mirrors, and files with the
 # certificates that it trusts.
@@ -113,7 +115,7 @@ def list_arguments():
     trusted = {name: os.environ[name] for name in TRUST if name in os.environ}
     arguments += [f"--env={name}=/trust/{name}" for name in trusted]
     arguments += [f"--volume={path}:/trust/{name}:ro" for name, path in trusted.items()]
-    arguments += [f"--volume={PYTHON.parents[1]}:{PYTHON.parents[1]}:ro"]
+    arguments.append(MOUNT_PYTHON)
     if not os.environ.get("COLD"):
         arguments += [f"--volume={path}:{target}:ro" for path, target in list_cached()]
     return arguments
@@ -156,7 +158,7 @@ def machine():
             "-c",
             START,
         )
-        run("docker", "exec", name, "ln", "--symbolic", PYTHON, "/usr/local/bin")
+        run("docker", "exec", name, *LINK_PYTHON)
         copy_checkout(name)
         yield name
     finally:

@@ -22,8 +22,8 @@ _INSTALL = "apt-get -q update && apt-get -q -y install --no-install-recommends g
 
 
 def _list_options():
-    """List the options that give the machine Pulumi, the base image and the package mirrors."""
-    options = [f"--env=AZURE_SWARM_CACHE={bare.CACHE}"]
+    """List the options that give the machine Python, Pulumi, the base image and the mirrors."""
+    options = [f"--env=AZURE_SWARM_CACHE={bare.CACHE}", bare.MOUNT_PYTHON]
     options += [f"--env={name}" for name in bare.PASSED_ON if name in os.environ]
     for name in {*bare.TRUST} & {*os.environ}:
         options += [f"--env={name}=/{name}", f"--volume={os.environ[name]}:/{name}:ro"]
@@ -37,6 +37,7 @@ def _list_options():
 def machine():
     with private_engine.start(*_list_options()) as engine:
         engine.execute("sh", "-ec", _INSTALL)
+        engine.execute(*bare.LINK_PYTHON)
         bare.copy_checkout(engine.container)
         yield engine
 
