@@ -9,6 +9,7 @@ import time
 import pytest
 
 from examples.shop.api.shop_api import resp
+from tests import ports
 
 
 @contextlib.contextmanager
@@ -84,8 +85,7 @@ def test_commands_are_sent_again_while_the_store_restarts(failure):
 
 
 def test_an_unavailable_store_is_an_error_after_a_while():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        port = listener.getsockname()[1]
+    port = ports.reserve()
     started = time.monotonic()
 
     with pytest.raises(

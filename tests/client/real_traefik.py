@@ -2,11 +2,10 @@
 
 import contextlib
 import http.server
-import socket
 import subprocess
 import threading
 
-from tests import checkout
+from tests import checkout, ports
 
 IMAGE = "traefik:v3.7.1"
 
@@ -48,18 +47,12 @@ def build_image():
 @contextlib.contextmanager
 def run(entry_points, flags):
     """Run a Traefik, and yield the port of each entry point. `traefik` has its API."""
-    listeners = {
-        name: socket.create_server(("127.0.0.1", 0))
-        for name in (*entry_points, "traefik")
-    }
-    ports = {name: listener.getsockname()[1] for name, listener in listeners.items()}
-    for listener in listeners.values():
-        listener.close()
+    reserved = {name: ports.reserve() for name in (*entry_points, "traefik")}
     command = [
         *("docker", "run", "--detach", "--network=host", "--entrypoint=traefik", IMAGE),
         *(
             f"--entrypoints.{name}.address=127.0.0.1:{port}"
-            for name, port in ports.items()
+            for name, port in reserved.items()
         ),
         *flags,
         "--providers.providersThrottleDuration=1ms",
@@ -68,7 +61,7 @@ def run(entry_points, flags):
     ]
     container = subprocess.check_output(command, text=True).strip()
     try:
-        yield ports
+        yield reserved
     finally:
         # Pytest shows this with a failure.
         subprocess.run(["docker", "logs", "--tail=20", container], check=False)
@@ -84,5 +77,5 @@ def run_proxy(provider):
         "--providers.http.pollInterval=20ms",
         "--ping.manualRouting",
     ]
-    with run(["web", "websecure"], flags) as ports:
-        yield ports
+    with run(["web", "websecure"], flags) as reserved:
+        yield reserved

@@ -14,6 +14,7 @@ from azure_swarm.operate.access import openssh
 from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.transport import ssh_hosts
 from azure_swarm.providers.swarm.types import keys
+from tests import ports
 from tests.doubles import fake_pulumi, ssh_server, virtual_time
 
 JUMP = "net-jump-aaaaaa"
@@ -62,7 +63,7 @@ class KeyedHosts:
 
     def __init__(self, folder):
         self.folder = folder
-        self.port = ssh_server.find_port()
+        self.port = ports.reserve()
         self.authority = keys.create_authority("test")
         self.steps = None
         self.silent = set()

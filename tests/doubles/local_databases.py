@@ -7,11 +7,10 @@ import contextlib
 import os
 import pathlib
 import shlex
-import socket
 import subprocess
 import tempfile
 
-from tests import judges, waiting
+from tests import judges, ports, waiting
 
 _ADDRESS = "127.0.0.2"
 # The servers refuse to run as root.
@@ -29,8 +28,7 @@ class Server(contextlib.ExitStack):
         self.folder = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.callback(self.stop)
         self.data = self.folder / "data"
-        with socket.create_server((_ADDRESS, 0)) as listener:
-            self.port = str(listener.getsockname()[1])
+        self.port = str(ports.reserve())
         self.variables = {"HOSTNAME": _ADDRESS, "HOME": str(self.folder)}
 
     @property

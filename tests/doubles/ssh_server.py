@@ -11,9 +11,7 @@ import http.server
 import json
 import os
 import pathlib
-import secrets
 import shutil
-import socket
 import socketserver
 import subprocess
 import threading
@@ -24,6 +22,7 @@ from azure_swarm import ssh
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import ssh_hosts
 from azure_swarm.providers.swarm.types import keys
+from tests import ports
 from tests.doubles import virtual_time
 
 _SETUP = pathlib.Path(__file__).parents[2] / "tools/setup/sshd"
@@ -116,17 +115,6 @@ def write_keys(folder: pathlib.Path, principal: str) -> dict[str, Any]:
     return authority
 
 
-def find_port() -> int:
-    """Return a free port below those that the kernel gives to outgoing connections.
-
-    One of those could be taken before the caller listens on it.
-    """
-    while True:
-        port = 10_000 + secrets.randbelow(10_000)
-        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
-            return port
-
-
 def _configure(
     folder: pathlib.Path, port: int, settings: str, *, certified: bool
 ) -> pathlib.Path:
@@ -186,7 +174,7 @@ def serve(
 ) -> Iterator[Server]:
     """Run an sshd with more settings after its own."""
     authority = write_keys(folder, principal)
-    port = find_port()
+    port = ports.reserve()
     config = _configure(folder, port, settings, certified=certified)
     log = folder / "log"
     if getpass.getuser() == "root":

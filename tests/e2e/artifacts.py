@@ -14,8 +14,7 @@ import tempfile
 
 from azure_swarm.providers.swarm.transport import image_registry
 from azure_swarm.sandbox.images import names
-from tests import checkout, waiting
-from tests.doubles import ssh_server
+from tests import checkout, ports, waiting
 
 PACKAGES = ("cosign==3.0.4", "oras==1.2.3", "kubernetes-helm==4.2.0")
 # By the version of distribution: its image, its program, and how to build the image.
@@ -50,7 +49,7 @@ def serve(version):
         subprocess.run(
             [checkout.ROOT / "azure_swarm/sandbox/images/build", *arguments], check=True
         )
-    port = ssh_server.find_port()
+    port = ports.reserve()
     config = {
         "version": "0.1",
         "storage": {

@@ -11,7 +11,8 @@ from cryptography.hazmat.primitives import serialization
 from azure_swarm.providers.swarm.transport import image_registry
 from azure_swarm.providers.swarm.types import image_copy
 from azure_swarm.sandbox.images import names
-from tests.doubles import memory_registry, ssh_server, token_server, virtual_time
+from tests import ports
+from tests.doubles import memory_registry, token_server, virtual_time
 from tests.sandbox import docker, web
 from tests.unit.sandbox import azure
 from tests.waiting import wait_for
@@ -34,7 +35,7 @@ def tokens():
 @pytest.fixture(scope="module")
 def login(tokens, tmp_path_factory):
     """Start Debian's registry, and return its account."""
-    port = ssh_server.find_port()
+    port = ports.reserve()
     folder = tmp_path_factory.mktemp("registry")
     token = {
         "realm": tokens.realm,

@@ -21,6 +21,7 @@ import urllib.request
 import pytest
 
 from azure_swarm import boot
+from tests import ports
 
 _FILES = pathlib.Path(boot.__file__).parent / "files"
 # Slower than a loaded host or a garbage collection, faster than two probes.
@@ -134,8 +135,7 @@ def test_a_host_that_begins_to_leave_while_the_service_is_slow_is_not_ready(read
 
 
 def test_a_closed_port_is_not_ready(readiness):
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        port = listener.getsockname()[1]
+    port = ports.reserve()
 
     assert get_status(f"{readiness[1]}/ready/{port}") == 503
     # Bash takes a port modulo 65536, so a larger number may reach another test's server.
@@ -238,8 +238,7 @@ def test_the_host_requests_the_deployed_paths(readiness, service_port, lines, st
 
 def test_a_closed_port_with_a_path_is_not_ready(readiness):
     leaving, url = readiness
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        port = listener.getsockname()[1]
+    port = ports.reserve()
     leaving.with_name("ready-paths").write_text(f"deployed {port} /ready\n")
 
     assert get_status(f"{url}/ready/{port}") == 503

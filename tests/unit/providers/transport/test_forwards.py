@@ -6,6 +6,7 @@ import pytest
 
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import forwards
+from tests import ports
 from tests.doubles import ssh_server
 
 
@@ -32,7 +33,7 @@ async def _ask(address, question):
 
 
 def test_a_local_port_ends_at_the_host(server):
-    address = f"127.0.0.1:{ssh_server.find_port()}"
+    address = f"127.0.0.1:{ports.reserve()}"
     question = b"question " * 100_000
 
     async def ask(hosts):
@@ -48,8 +49,8 @@ def test_a_local_port_ends_at_the_host(server):
 
 
 def test_a_client_waits_until_the_server_has_started(server):
-    address = f"127.0.0.1:{ssh_server.find_port()}"
-    port = ssh_server.find_port()
+    address = f"127.0.0.1:{ports.reserve()}"
+    port = ports.reserve()
 
     async def ask(hosts):
         opened = forwards.Forwards(hosts, {address: f"{ssh_server.HOST}:{port}"})
@@ -65,11 +66,11 @@ def test_a_client_waits_until_the_server_has_started(server):
 
 def test_a_client_is_disconnected_if_the_host_refuses(server, monkeypatch):
     monkeypatch.setattr(forwards, "PATIENCE_SECONDS", 0.5)
-    address = f"127.0.0.1:{ssh_server.find_port()}"
+    address = f"127.0.0.1:{ports.reserve()}"
 
     async def ask(hosts):
         opened = forwards.Forwards(
-            hosts, {address: f"{ssh_server.HOST}:{ssh_server.find_port()}"}
+            hosts, {address: f"{ssh_server.HOST}:{ports.reserve()}"}
         )
         answer = await _ask(address, b"question")
         opened.close()

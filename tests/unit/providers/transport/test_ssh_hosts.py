@@ -15,6 +15,7 @@ import pytest
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import ssh_hosts, waiting
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
+from tests import ports
 from tests.doubles import ssh_server
 
 _HOST = ssh_server.HOST
@@ -208,7 +209,7 @@ def test_all_requests_to_a_lost_host_share_one_attempt(server):
         answer.append(len(hosts._dials))
         return await asyncio.gather(*requests, return_exceptions=True)
 
-    failures = _run(dataclasses.replace(server, port=ssh_server.find_port()), use)
+    failures = _run(dataclasses.replace(server, port=ports.reserve()), use)
 
     assert [type(failure) for failure in failures] == [HostUnreachable] * 5
     assert len({id(failure) for failure in failures}) == len(answer) == 1
@@ -324,7 +325,7 @@ def test_a_missing_socket_is_an_unreachable_engine(server):
 
 
 def test_a_closed_port_is_an_unreachable_host(server):
-    closed = dataclasses.replace(server, port=ssh_server.find_port())
+    closed = dataclasses.replace(server, port=ports.reserve())
 
     with pytest.raises(
         HostUnreachable, match="Host 'localhost' cannot be reached over SSH"
