@@ -9,7 +9,6 @@ from azure_swarm.operate.stack import state
 from tests import manual
 from tests.team import released_version
 from tests.team.own_programs import DB, FAST, WEB, Program
-from tests.upgrade import releases
 
 _OUTER = 'outer = pulumi.ComponentResource("my:index:Outer", "outer", None, %s)\n'
 _PROTECT = "pulumi.ResourceOptions(protect=True)"
@@ -121,8 +120,8 @@ def test_the_documented_providers_replace_the_default_ones(lab):
 
 
 @pytest.mark.long
-def test_the_last_release_and_this_one_deploy_each_others_state(lab, tmp_path):
-    old = released_version.ReleasedVersion(releases.LATEST, tmp_path / "old")
+def test_0_4_0_and_this_version_deploy_each_others_state(lab, tmp_path):
+    old = released_version.ReleasedVersion("edb76f0", tmp_path / "old")
     program = Program(lab, 'Cluster("shop", ARGS)', web=WEB, db=DB)
     old.must(program.ada, "pulumi up -s dev --yes --skip-preview")
     before = program.list_urns()

@@ -12,7 +12,6 @@ from azure_swarm.sandbox import home
 from tests import checkout
 from tests.team import released_version, test_shared_group
 from tests.team.own_programs import DB, FAST, WEB, Program
-from tests.upgrade import releases
 
 _EXAMPLE = (checkout.ROOT / "examples/components/__main__.py").read_text()
 # As the reference of 0.4.0 describes it.
@@ -123,8 +122,8 @@ def test_a_listed_volume_that_was_left_on_a_host_is_copied(fast_lab, role, code)
 
 
 @pytest.mark.long
-def test_the_rows_that_the_last_release_left_on_a_host_are_copied(lab, tmp_path):
-    old = released_version.ReleasedVersion(releases.LATEST, tmp_path / "old")
+def test_the_rows_that_0_4_0_left_on_a_host_are_copied(lab, tmp_path):
+    old = released_version.ReleasedVersion("edb76f0", tmp_path / "old")
     program = Program(lab, _LISTED, db=DB)
     old.must(program.ada, "pulumi up -s dev --yes --skip-preview")
     rows = _write_rows(program)

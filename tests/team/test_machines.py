@@ -11,7 +11,6 @@ from azure_swarm.sandbox import arm, store, topology
 from tests.team import notes, outages, own_programs, released_version, runbooks
 from tests.team.lab import FAST
 from tests.team.model import kills
-from tests.upgrade import releases
 
 _LARGE = "Standard_D8as_v5"
 _SERVICES = {"web": {"image": "nginx:1.27", "deploy": FAST}, "db": notes.DATABASE}
@@ -374,7 +373,7 @@ def test_plain_pulumi_and_drift_on_the_real_engine(lab, monkeypatch):
     "code", [_TRANSFORM, _TRANSFORMATION], ids=["transform", "transformation"]
 )
 def test_the_upgrade_keeps_transformed_machines(lab, tmp_path, code):
-    old = released_version.ReleasedVersion(releases.LATEST, tmp_path / "old")
+    old = released_version.ReleasedVersion("edb76f0", tmp_path / "old")
     ada = old.start(lab, {"web": _SERVICES["web"]})
     program = (ada.folder / "deploy/__main__.py").read_text()
     ada.write("deploy/__main__.py", f"import pulumi\n{code}\n{program}")
@@ -411,7 +410,7 @@ def test_without_a_record_only_a_changed_setting_replaces_a_host(deploy, monkeyp
 
 @pytest.mark.long
 def test_a_colleagues_older_version_keeps_the_hosts(lab, tmp_path):
-    old = released_version.ReleasedVersion(releases.LATEST, tmp_path / "old")
+    old = released_version.ReleasedVersion("edb76f0", tmp_path / "old")
     ada = old.start(lab, _SERVICES, volumes=notes.VOLUMES)
     old.must(ada, "up --yes")
     records = store.Store(lab._records)

@@ -30,6 +30,7 @@ _SUBNET = {
 _FILES = (
     "README.md",
     "Makefile",
+    ":(glob).*",
     ":(glob)Pulumi*.yaml",
     "__main__.py",
     "pyproject.toml",
