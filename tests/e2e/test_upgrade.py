@@ -93,7 +93,7 @@ def observe_kept(laptop):
     """Return what an upgrade must not change. For earlier releases, check only the hosts."""
     env = laptop.env
     kept = {"hosts": env.containers()}
-    if laptop.release == releases.LATEST:
+    if laptop.release in releases.IN_CI:
         kept["tasks"] = env.list_task_ids()
         kept["history"] = env.make_json("releases")
     assert all(kept.values())

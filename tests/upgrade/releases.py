@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 FOLDER = pathlib.Path(__file__).parent / "releases"
-LATEST = "edb76f0"
+LATEST = "b4495a7"
 """The newest release, which CI also upgrades on real hosts."""
-IN_CI = ("b2562df", LATEST)
+IN_CI = ("edb76f0", LATEST)
 """Most tests of the other releases have the mark `long`."""
 BY_FORMAT = ("3997c0c", LATEST)
 """The last release of each storage format of the release history. CI updates a stack of each."""
