@@ -15,6 +15,7 @@ from tests.e2e import environment
 from tests.e2e.environment import Environment
 from tests.upgrade import releases
 
+_BEFORE_0_4_0 = ("6c9ab74", "f74b921", "3997c0c", "b2562df")
 _SETTINGS = "Pulumi.prod.yaml"
 _SMALL = {"managers": 1, "workers": 2, "addressSpace": "10.127.0.0/16"}
 
@@ -90,10 +91,10 @@ def update(env):
 
 
 def observe_kept(laptop):
-    """Return what an upgrade must not change. For earlier releases, check only the hosts."""
+    """Return what an upgrade must not change. Before 0.4.0, check only the hosts."""
     env = laptop.env
     kept = {"hosts": env.containers()}
-    if laptop.release in releases.IN_CI:
+    if laptop.release not in _BEFORE_0_4_0:
         kept["tasks"] = env.list_task_ids()
         kept["history"] = env.make_json("releases")
     assert all(kept.values())
