@@ -4,7 +4,6 @@ import contextlib
 import io
 import re
 import shlex
-import socket
 import urllib.parse
 from unittest import mock
 
@@ -17,7 +16,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import passwords
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
-from tests import manual
+from tests import manual, ports
 from tests.doubles import local_databases, memory_volumes
 from tests.team import lab as labs
 from tests.team.data_story import PGDATA, Story, service
@@ -323,12 +322,8 @@ def test_databases_with_one_password_are_not_each_others_clients(fast_lab, postg
 @contextlib.contextmanager
 def _close_default_port(server, variable):
     """Leave the server's port to its command. A closed port stands in for the default one."""
-    with socket.socket() as closed:
-        closed.bind((server.variables["HOSTNAME"], 0))
-        with mock.patch.dict(
-            server.variables, {variable: str(closed.getsockname()[1])}
-        ):
-            yield
+    with mock.patch.dict(server.variables, {variable: str(ports.reserve())}):
+        yield
 
 
 def test_postgres_is_checked_and_changed_on_its_own_port(fast_lab, postgres):

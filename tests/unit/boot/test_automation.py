@@ -5,7 +5,6 @@ import datetime
 import http.server
 import json
 import pathlib
-import socket
 import socketserver
 import subprocess
 import sys
@@ -17,6 +16,7 @@ from azure_swarm import boot
 from azure_swarm.boot import automation, software, upkeep
 from azure_swarm.boot.automation import __main__ as program
 from azure_swarm.boot.automation import engine, history, jobs, scaling, use
+from tests import ports
 
 NODES = [
     {"ID": "up", "Status": {"State": "ready"}},
@@ -394,11 +394,9 @@ def test_use_is_the_difference_of_two_complete_answers(monkeypatch):
 
 
 def test_a_host_that_does_not_answer_has_no_measurements(monkeypatch):
-    with socket.socket() as closed:
-        closed.bind(("127.0.0.1", 0))
-        monkeypatch.setattr(use, "PORT", closed.getsockname()[1])
+    monkeypatch.setattr(use, "PORT", ports.reserve())
 
-        assert use.Meter().measure([{"Status": {"Addr": "127.0.0.1"}}]) == {}
+    assert use.Meter().measure([{"Status": {"Addr": "127.0.0.1"}}]) == {}
 
 
 def test_a_write_names_the_version_that_was_read_and_may_be_refused(tmp_path):

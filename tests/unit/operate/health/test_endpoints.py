@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import datetime
-import socket
 import ssl
 from collections.abc import Awaitable, Callable
 
@@ -14,6 +13,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from azure_swarm.operate.health import endpoints
 from azure_swarm.operate.health.endpoints import Answer
+from tests import ports
 from tests.doubles import virtual_time
 
 GOOD = Answer("200 in 3 ms", True)
@@ -167,11 +167,9 @@ def test_a_server_without_tls_on_an_https_port_answers_by_accepting_the_connecti
 
 
 def test_a_closed_port_is_a_failure_with_its_reason():
-    with socket.socket() as unused:
-        unused.bind(("127.0.0.1", 0))
-        answer = virtual_time.run_in_real_time(
-            endpoints.probe(f"http://127.0.0.1:{unused.getsockname()[1]}/")
-        )
+    answer = virtual_time.run_in_real_time(
+        endpoints.probe(f"http://127.0.0.1:{ports.reserve()}/")
+    )
 
     assert answer == Answer("connection refused", False, responded=False)
 
