@@ -1,7 +1,7 @@
-"""Tells which file of tests has ended, and each failure at once, while files run side
-by side: `-p tests.progress`.
+"""Reports where the time of a parallel run goes: `-p tests.progress`.
 
-pytest's own dots tell neither; its summary at the end stays as it is.
+It prints the duration of each folder at the end. Without `-q`, it also replaces pytest's
+dots with a line for each finished file and each failure.
 """
 
 import collections
@@ -55,11 +55,44 @@ class Progress:
         self._config.get_terminal_writer().line(line, **markup)
 
 
+class FolderDurations:
+    """Adds up the durations of the tests in each folder, including their fixtures."""
+
+    def __init__(self) -> None:
+        self._seconds: dict[str, float] = collections.defaultdict(float)
+        self._cases: collections.Counter[str] = collections.Counter()
+
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        """Counts one phase of a test."""
+        folder = _folder_of(report.nodeid)
+        self._seconds[folder] += report.duration
+        self._cases[folder] += report.when == "setup"
+
+    def pytest_terminal_summary(
+        self, terminalreporter: pytest.TerminalReporter
+    ) -> None:
+        """Prints the folders, the slowest first."""
+        terminalreporter.section("duration of each folder, summed over all workers")
+        terminalreporter.line("seconds  cases  folder")
+        for folder in sorted(self._seconds, key=self._seconds.get, reverse=True):
+            terminalreporter.line(
+                f"{self._seconds[folder]:7.0f}{self._cases[folder]:7}  {folder}"
+            )
+
+
 def _file_of(test: str) -> str:
     return test.partition("::")[0]
 
 
+def _folder_of(test: str) -> str:
+    """Return the first two levels of a test's folder, such as `tests/unit`."""
+    return "/".join(_file_of(test).split("/")[:-1][:2])
+
+
 def pytest_configure(config: pytest.Config) -> None:
     """Begins where the tests are handed out; the workers have no terminal."""
-    if not hasattr(config, "workerinput"):
+    if hasattr(config, "workerinput"):
+        return
+    config.pluginmanager.register(FolderDurations())
+    if config.get_verbosity() >= 0:
         config.pluginmanager.register(Progress(config))
