@@ -15,7 +15,7 @@ if sys.version_info < (3, 15):
         f"{sys.version.split()[0]}. In a clone or a fork, run 'make setup'."
     )
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 
 __all__ = [
     "AccessOptions",
