@@ -128,7 +128,7 @@ def the_advice_creates_the_role_in_a_second_subscription(world):
 @_scenario
 def the_advice_and_the_guide_update_a_role_with_the_old_name_in_place(world):
     for script in (
-        manual.read_code("docs/upgrade/from-0.3.0.md#update-the-operators-role"),
+        manual.read_code("CHANGELOG.md#update-the-operators-role"),
         operator_role.make_update_command(SUBSCRIPTION_ID),
         operator_role.make_assign_command(SUBSCRIPTION_ID, SUBSCRIPTION),
     ):
@@ -183,9 +183,7 @@ def an_existing_account_is_kept_until_the_guide_converts_it(world):
     assert group.create_backend(url) == group.create_backend("")
     assert _list_skus(world) == ["Standard_LRS"]
 
-    script = manual.read_code(
-        "docs/upgrade/from-0.3.0.md#make-the-state-zone-redundant"
-    )
+    script = manual.read_code("CHANGELOG.md#make-the-state-zone-redundant")
     assert _shell(script, ACCOUNT=account, GROUP="notes-ci") == "Standard_ZRS\n"
 
 

@@ -1,15 +1,14 @@
-"""docs/upgrade/forks.md: a fork moves into a project of `init`, and its environment does not notice.
+"""docs/upgrade.md: a fork moves into a project of `init`, and its environment does not notice.
 
 Pulumi's real engine runs both programs, on the doubles of tests/upgrade.
 """
 
-import re
 import shlex
 import shutil
 import subprocess
 
 from azure_swarm.scaffold import project as scaffold
-from tests import checkout
+from tests import checkout, manual
 from tests.upgrade import project
 
 RECORDER = f"    - {{name: azure-native, path: {checkout.ROOT}/tests/upgrade/bin}}\n"
@@ -52,8 +51,7 @@ def lay_out_fork(folder):
 
 
 def follow_the_page(repository, fork):
-    page = (checkout.ROOT / "docs/upgrade/forks.md").read_text()
-    for line in re.search(r"```sh\n(.*?)```", page, re.DOTALL)[1].splitlines():
+    for line in manual.list_commands("docs/upgrade.md#1-copy-your-files"):
         match shlex.split(line):
             case [
                 "azure-swarm",

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
+import azure_swarm
 from azure_swarm.cli import commands, global_options, parsing
 from tests import checkout, manual, reference_pages
 from tests.day_two import runbooks
@@ -21,13 +22,12 @@ STACKS = ["dev", "test", "prod"]
 _RUN_WHOLE = {
     "README.md": "tests/e2e/test_readme.py",
     "docs/azure.md": "tests/installed/guide.py",
-    "docs/upgrade/forks.md": "tests/installed/test_fork.py",
 }
 # Its examples are only parsed.
 _GENERATED = "docs/commands.md"
 # These shell operators end a command's arguments.
 _OPERATORS = ("<", ">", ">>", "|")
-_SECTION = re.compile(r'"((?:docs|examples)/[\w./-]+\.md#[\w-]+)"')
+_SECTION = re.compile(r'"((?:(?:docs|examples)/[\w./-]+|CHANGELOG)\.md#[\w-]+)"')
 
 
 def list_broken_links(page):
@@ -148,15 +148,19 @@ def test_the_index_leads_to_every_page():
     assert pages - {*linked} == {"README.md", "package.md", "components.md"}
 
 
-@pytest.mark.parametrize(
-    ("index", "folder"),
-    [("api/README.md", "api"), ("adr/README.md", "adr"), ("upgrade.md", "upgrade")],
-)
-def test_each_folder_has_an_index(index, folder):
-    linked = re.findall(r"[(/]([\w.-]+\.md)", manual.read_page(f"docs/{index}"))
+@pytest.mark.parametrize("folder", ["api", "adr"])
+def test_each_folder_has_an_index(folder):
+    index = manual.read_page(f"docs/{folder}/README.md")
+    linked = re.findall(r"[(/]([\w.-]+\.md)", index)
     pages = {file.name for file in ROOT.glob(f"docs/{folder}/*.md")}
 
     assert pages - {*linked, "README.md"} == set()
+
+
+def test_the_changelog_starts_with_this_version():
+    versions = re.findall(r"(?m)^## (.*)", manual.read_page("CHANGELOG.md"))
+
+    assert versions[0] == azure_swarm.__version__
 
 
 def test_the_manual_has_at_most_45000_words():

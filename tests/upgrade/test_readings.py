@@ -133,7 +133,7 @@ def test_each_difference_has_a_reason(release):
     assert not unstated, "\n".join(
         [
             f"These files meant something else to {release}. Keep that, or add the cause "
-            "to READINGS in azure_swarm/compose/behavior_changes.py and to docs/upgrade/:",
+            "to READINGS in azure_swarm/compose/behavior_changes.py and to CHANGELOG.md:",
             *unstated,
         ]
     )

@@ -315,9 +315,7 @@ def test_every_job_with_a_checkout_fetches_before_it_reads_the_project(tmp_path)
     git(tmp_path, "init", "--quiet")
     jobs = yaml.safe_load(workflow.plan("github", tmp_path / "deploy")[1])["jobs"]
     del jobs["approve"]
-    (step,) = yaml.safe_load(
-        manual.read_code("docs/upgrade/from-0.4.0.md#fetch-submodules", "yaml")
-    )
+    (step,) = yaml.safe_load(manual.read_code("CHANGELOG.md#fetch-submodules", "yaml"))
 
     first_commands = list(map(_find_first_command, jobs.values()))
 

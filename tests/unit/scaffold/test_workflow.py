@@ -91,11 +91,9 @@ def test_actions_are_pinned_and_no_text_of_the_event_reaches_a_shell(runner):
     assert not [step for step in steps if "${{" in step.get("run", "")]
 
 
-def test_every_job_has_the_timeout_that_the_upgrade_guide_lists(runner):
+def test_every_job_has_the_timeout_that_the_changelog_lists(runner):
     jobs = yaml.safe_load((runner.repository / FILE).read_text())["jobs"]
-    guide = manual.read_code(
-        "docs/upgrade/from-0.3.0.md#add-timeouts-to-the-workflow", "yaml"
-    )
+    guide = manual.read_code("CHANGELOG.md#add-timeouts-to-the-workflow", "yaml")
 
     assert yaml.safe_load(guide)["jobs"] == {
         name: {"timeout-minutes": job["timeout-minutes"]} for name, job in jobs.items()
@@ -104,9 +102,7 @@ def test_every_job_has_the_timeout_that_the_upgrade_guide_lists(runner):
 
 def test_the_job_that_builds_has_the_cache_as_the_manual_describes_it(runner):
     jobs = yaml.safe_load((runner.repository / FILE).read_text())["jobs"]
-    guide = yaml.safe_load(
-        manual.read_code("docs/upgrade/from-0.4.0.md#cache-builds", "yaml")
-    )
+    guide = yaml.safe_load(manual.read_code("CHANGELOG.md#cache-builds", "yaml"))
     steps = jobs["test"]["steps"]
     up = [step.get("id") for step in steps].index("up")
 
