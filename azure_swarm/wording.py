@@ -22,9 +22,8 @@ NOTHING_DELETED = (
 """The program's last error after a failed resource, which the summary of an update omits."""
 
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-# Forks of the first releases call `platform.deploy` themselves.
 _STANDARD_PROGRAM = re.compile(
-    rb"^[^#\n]*(stacks(\.| import \(?\s*(\w+,\s*)*)main\b|platform\.deploy\()",
+    rb"^[^#\n]*stacks(\.| import \(?\s*(\w+,\s*)*)main\b",
     re.MULTILINE,
 )
 _KEY = re.compile(r"(?<=setting )\w+|\b[a-z]+[A-Z]\w*")

@@ -1,6 +1,6 @@
 """Changes values in a Pulumi file, and keeps the other lines and their comments."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 import yaml
 
@@ -73,6 +73,11 @@ class Document:
         text = yaml.serialize(_nest(values, depth), allow_unicode=True)
         lines = [line for line in text.splitlines() if line != "..."]
         return [" " * indent + line + self._newline for line in lines]
+
+
+def overlaps(path: Path, others: Iterable[Path]) -> bool:
+    """True if a path is one of the others, or is above or below one of them."""
+    return any(path[: len(other)] == other[: len(path)] for other in others)
 
 
 def list_ciphertexts(node: yaml.Node | None) -> list[str]:

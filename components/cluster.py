@@ -274,7 +274,7 @@ class Cluster(pulumi.ComponentResource):
             args.get("allow_data_loss", ()),
         )
         _ = self._host_options.cloud_config  # Reads and checks the user's file.
-        self._update = self._begin_update()
+        self._update = requirements.upgrade_baseline(self._begin_update(), args)
         self._scope = _choose_scope(self._prefix, args, self._update)
         self._has_same_hosts = requirements.has_same_hosts(self._update, args)
         self._applications = self._read_applications()
@@ -422,9 +422,7 @@ class Cluster(pulumi.ComponentResource):
             self._args.get("images_from"),
             self._args.get("image_digests", {}),
         )
-        update = deployed_versions.mark_mixed_files(update, self._prefix)
-        ports = route_changes.index_recorded_ports(f"{self._prefix}sites")
-        return dataclasses.replace(update, routed_ports=ports)
+        return deployed_versions.mark_mixed_files(update, self._prefix)
 
     def _read_applications(self) -> _Applications:
         """Read the compose files, and refuse services that the planned hosts cannot run."""

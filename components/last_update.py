@@ -7,10 +7,10 @@ differ between azure-swarm releases, but `HostSoftware` updates them in place on
 import collections
 import dataclasses
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
-from azure_swarm import previous_state, program_runs, ssh
+from azure_swarm import migrations, previous_state, program_runs, ssh
 from azure_swarm.arm import shares
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import Service, mounts
@@ -24,7 +24,6 @@ _DISK = "azure-native:compute:Disk"
 _MACHINE = "azure-native:compute:VirtualMachine"
 _NETWORK = "azure-swarm:components:ClusterNetwork"
 _READY = "swarm:index:HostReady"
-_SECURITY_GROUP = "azure-native:network:NetworkSecurityGroup"
 _SERVICE = "swarm:index:Service"
 _SETTINGS = "swarm:index:MachineSettings"
 _SOFTWARE = "swarm:index:HostSoftware"
@@ -51,22 +50,24 @@ class Host:
 
 
 @program_runs.once
+def _read_by_urn() -> Mapping[str, State]:
+    return migrations.upgrade_state(previous_state.read_by_urn())
+
+
+@program_runs.once
 def read_resources() -> list[tuple[str, State]]:
     """Return the type and outputs of each resource in the Pulumi state before this run.
 
     In unit tests, the list is empty.
     """
-    return [
-        (state["type"], state["outputs"])
-        for state in previous_state.read_by_urn().values()
-    ]
+    return [(state["type"], state["outputs"]) for state in _read_by_urn().values()]
 
 
 @program_runs.once
 def _index_by_resource() -> dict[tuple[str, str], State]:
     return {
         (state["type"], urn.rpartition("::")[2]): state["outputs"]
-        for urn, state in previous_state.read_by_urn().items()
+        for urn, state in _read_by_urn().items()
     }
 
 
@@ -213,27 +214,8 @@ def list_forwarded_ports(name: str) -> list[tuple[str, int]]:
     return [(match[1], int(match[2])) for match in matches if match]
 
 
-def list_held_udp_ports(
-    network: str,
-    specs: Iterable[Mapping[str, Any]],
-    forwarded: Collection[tuple[str, int]],
-) -> set[int]:
-    """List the published UDP ports that must stay closed after an upgrade of azure-swarm.
-
-    Older releases did not open UDP ports, and an upgrade must not expose them. The list is
-    stored in the network's `heldUdpPorts` output. If the state predates that output, return the
-    UDP ports that the given services already publish but the load balancer does not forward.
-    """
+def list_held_udp_ports(network: str) -> set[int]:
+    """List the published UDP ports that stay closed until `publicPorts` names them."""
     for state in find_states(_NETWORK, network):
-        if "heldUdpPorts" in state:
-            return set(map(int, state["heldUdpPorts"]))
-    if not find_states(_SECURITY_GROUP, f"{network}-nsg"):
-        return set()
-
-    published = set()
-    for spec in specs:
-        for running in list_specs(spec["Name"]):
-            for port in Service(running).ports:
-                if port.get("Protocol") == "udp":
-                    published.add(int(port.get("PublishedPort", 0)))
-    return {number for number in published if ("udp", number) not in forwarded}
+        return set(map(int, state["heldUdpPorts"]))
+    return set()

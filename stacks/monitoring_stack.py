@@ -7,7 +7,7 @@ import shutil
 import pulumi
 import yaml
 
-from azure_swarm import compose, defaults
+from azure_swarm import defaults
 from azure_swarm.boot import container_logs
 from azure_swarm.components import cluster, last_update
 from azure_swarm.components.registry import build_context
@@ -19,20 +19,14 @@ from azure_swarm.stacks.settings import MONITORING, Settings
 
 _PROMETHEUS = f"{MONITORING}_prometheus"
 _BUILT_IN = pathlib.Path(__file__).with_name(MONITORING)
-_REVISION = "monitoring-revision"
-# Why the services restart, by the revision that the label in monitoring/compose.yaml names.
-_CAUSES = {
-    "2": "monitoring has alerts for the data disk and reboots, and reports a failed host sooner",
-}
 # This advice in alerts.yml releases the checkout. Editing that file would restart every Prometheus.
 _RELEASING_ADVICE = "raise storageDiskGib and run 'azure-swarm up'"
 _REVISED_ADVICE = "run 'azure-swarm doctor' to see how to enlarge the disk"
 
 
 def create(settings: Settings, deployed: cluster.Cluster) -> compose_stack.ComposeStack:
-    """Declare the `monitoring` application, and warn if an azure-swarm upgrade restarts it."""
+    """Declare the `monitoring` application, and warn if new rules restart it."""
     model = _read_monitoring(deployed, settings.defaults).model
-    _explain_upgrade(model)
     _explain_new_rules(deployed, settings.defaults)
     args: compose_stack.ComposeStackArgs = {
         "cluster": deployed.swarm,
@@ -43,17 +37,6 @@ def create(settings: Settings, deployed: cluster.Cluster) -> compose_stack.Compo
     if config := notifications.make_alertmanager_config(settings):
         args["secrets"] = {"alertmanager": pulumi.Output.secret(config)}
     return compose_stack.ComposeStack(MONITORING, args)
-
-
-def _explain_upgrade(model: compose.StackSpec) -> None:
-    """Warn if the monitoring services restart because azure-swarm ships a new revision of them."""
-    wanted = model.services.get("prometheus", {}).get("Labels", {}).get(_REVISION)
-    for spec in last_update.list_specs(_PROMETHEUS):
-        if wanted in _CAUSES and spec.get("Labels", {}).get(_REVISION) != wanted:
-            pulumi.warn(
-                f"With this version of azure-swarm, {_CAUSES[wanted]}. Its services "
-                "restart once. Prometheus loses its history, and Alertmanager its silences."
-            )
 
 
 def _explain_new_rules(deployed: cluster.Cluster, rules: defaults.Defaults) -> None:

@@ -19,7 +19,7 @@ RECORD = "azure-native:dns:RecordSet"
 RECORD_MARK = "swarm"
 """The key in a record's metadata that says which environment has created it."""
 ROLE_NAME = "azure-swarm operator"
-"""The start of the operator role's name, and its whole name up to version 0.3.0."""
+"""The start of the operator role's name."""
 SUBSCRIPTION = "00000000-0000-0000-0000-000000000000"
 _Inputs = Mapping[str, Any]
 # The content of docs/prices.yaml.

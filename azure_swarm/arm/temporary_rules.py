@@ -19,7 +19,6 @@ SOCKET = "AZURE_SWARM_DOOR_KEEPER"
 _PREFIX = "azure-swarm-admit-"
 # Azure reserves tag names that begin with "azure".
 _TAG_PREFIX = "swarm-admit-"
-# Earlier releases used the rule's prefix for tags too.
 _NAME = re.compile(rf"(?:{_PREFIX}|{_TAG_PREFIX})([\d.]+)-(\w+)")
 _TIME = "%Y-%m-%dT%H:%M:%S%z"
 

@@ -10,7 +10,6 @@ from azure_swarm.boot import cloud_config, ignition
 from azure_swarm.boot.cloud_config import (
     jump_host_facts,
     make_jump_host,
-    sealed_jump_host_facts,
 )
 from azure_swarm.boot.host_names import add_generation
 from azure_swarm.boot.software import (
@@ -34,7 +33,6 @@ __all__ = [
     "jump_host_facts",
     "make_container_host",
     "make_jump_host",
-    "sealed_jump_host_facts",
 ]
 
 

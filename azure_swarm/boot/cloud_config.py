@@ -51,9 +51,9 @@ _SSH_IN_SUBNET = [
     "lookup main suppress_prefixlength 0",
     "ip rule add priority 101 protocol kernel ipproto tcp dport 22 prohibit",
 ]
-# The jump host's generation hashes the earlier text of these files, in
+# The jump host's generation hashes a frozen copy of these files, in
 # files/jump-generation. Remove an entry to replace all jump hosts.
-_EARLIER_JUMP_FILES = {
+_FROZEN_JUMP_FILES = {
     "/etc/sysctl.d/60-azure-swarm.conf": "sysctl-network.conf",
     "/usr/local/lib/azure-swarm/sysctl-kernel.conf": "sysctl-kernel.conf",
     "/usr/local/lib/azure-swarm/harden.sh": "harden.sh",
@@ -86,7 +86,7 @@ def make_jump_host(keys: HostKeys, user: str, wanted: Software = PLAIN) -> str:
         files.update(software.NO_UPGRADES)
     commands = first_boot.surround(wanted.list_jump_commands())
 
-    facts = sealed_jump_host_facts(user, wanted)
+    facts = jump_host_facts(user, wanted)
     facts["write_files"] = _write_files(files)
     facts["write_files"] += ssh_keys.list_jump_files(user, first_boot.STATUS)
     facts["runcmd"] = [_STOP_AT_ERROR, *first_boot.START_RETRIES, *commands]
@@ -131,22 +131,15 @@ def container_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
 
 def jump_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
     """Return the user-data that goes into the generation of a jump host."""
-    facts = sealed_jump_host_facts(user, wanted)
-    facts["write_files"] += ssh_keys.list_jump_files(user)
-    return facts
-
-
-def sealed_jump_host_facts(user: str, wanted: Software = PLAIN) -> dict[str, Any]:
-    """Return the same for the jump hosts of earlier releases, whose keys cannot change."""
     files = wanted.make_jump_files()
-    for path, name in _EARLIER_JUMP_FILES.items():
+    for path, name in _FROZEN_JUMP_FILES.items():
         files[path] = software.read_file(f"jump-generation/{name}")
     return {
         **_COMMON,
         "user": {"name": user, "groups": "", "sudo": None},
         # Runs at every boot, before sshd.
         "bootcmd": [_STOP_AT_ERROR, *_SSH_IN_SUBNET],
-        "write_files": _write_files(files),
+        "write_files": [*_write_files(files), *ssh_keys.list_jump_files(user)],
         "runcmd": [_STOP_AT_ERROR, *wanted.list_jump_commands()],
     }
 

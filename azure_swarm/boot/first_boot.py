@@ -1,7 +1,7 @@
 """The files and commands that make a host's first-boot setup resumable. Pure.
 
 The last command leaves a mark. Without the mark, a systemd unit can repeat all commands.
-Hosts of earlier releases do not have the script, so only cloud-init reports on them.
+On a host without the script, only cloud-init reports on the setup.
 """
 
 from collections.abc import Sequence
@@ -40,7 +40,7 @@ WantedBy=cloud-init.target
 """
 
 ONLY_AT_BOOT = (SCRIPT, _UNIT_PATH)
-"""A running host of an earlier release must not get these files, since it has no mark."""
+"""A host that has booted without these files must not get them, since it has no mark."""
 START_RETRIES = (
     ["systemctl", "enable", "--quiet", "--no-reload", UNIT],
     ["systemctl", "start", "--no-block", UNIT],

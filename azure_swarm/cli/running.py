@@ -30,6 +30,8 @@ def run(name: str, project: projects.Project, options: dict[str, Any]) -> int:
     cloud = clouds.choose(options.pop("cloud"), project, stack_name)
     stack = Stack(project, stack_name, cloud, options.pop("cluster"))
     address = options.pop("admit")
+    if command.announces_stack or command.changes_data:
+        stack.refuse_newer_format()
 
     _enter_project(stack, skips_questions=options.pop("yes", False))
     if code := _prepare(stack, command, address):

@@ -165,6 +165,8 @@ class Command:
 
     Commands that change a stack set this, so a forgotten `--cloud azure` is obvious.
     """
+    changes_data: bool = False
+    """Whether it may change a stack's volumes or services, although it does not announce it."""
     needs_settings: bool = False
     """Whether to validate the stack's settings first, as needed to run the Pulumi program."""
     deploys: bool = False

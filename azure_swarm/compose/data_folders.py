@@ -57,7 +57,7 @@ def declare_volumes(
             existing.update(homes.list_volumes(spec))
 
     data: dict[pathlib.Path, str] = {}
-    for path, volume in _list_mounts(project):
+    for path, volume in list_mounts(project):
         source = volume.get("source")
         if not isinstance(source, model.LocalPath) or volume.get("read_only"):
             continue
@@ -91,7 +91,7 @@ def keep_owners(
     The provider sets the owner of an empty `nocopy` volume. Without `nocopy`, Docker would
     overwrite that owner with the image's. A deployed service does not restart for this.
     """
-    folders = [item for item in _list_mounts(project) if item[1].get("source") in keys]
+    folders = [item for item in list_mounts(project) if item[1].get("source") in keys]
     owned = set()
     for path, volume in folders:
         user = project.services[str(path[1])].get("user")
@@ -117,7 +117,7 @@ def keep_owners(
             volume["volume"] = {"nocopy": True}
 
 
-def _list_mounts(project: model.Project) -> list[tuple[errors.Path, dict[str, Any]]]:
+def list_mounts(project: model.Project) -> list[tuple[errors.Path, dict[str, Any]]]:
     """List the volumes of all services, each with its path."""
     found: list[tuple[errors.Path, dict[str, Any]]] = []
     for name, service in project.services.items():
@@ -126,36 +126,10 @@ def _list_mounts(project: model.Project) -> list[tuple[errors.Path, dict[str, An
     return found
 
 
-def keep_bind_mounts(project: model.Project, deployed: Deployed) -> None:
-    """Leave `${PWD}/x` at the hosts' `/x` if an earlier version has deployed it there."""
-    local = [
-        (path, volume)
-        for path, volume in _list_mounts(project)
-        if isinstance(volume.get("source"), model.LocalPath)
-    ]
-    kept = set()
-    for path, volume in local:
-        source = volume["source"]
-        for spec in deployed(f"{project.stack}_{path[1]}"):
-            mount = mounts.index(spec).get(posixpath.normpath(volume.get("target", "")))
-            if mount and mount.get("Source") == source.without_pwd:
-                kept.add(source)
-
-    # A new service must share the folder with the deployed services.
-    for path, volume in local:
-        if volume["source"] in kept and (folder := volume["source"].without_pwd):
-            volume["source"] = folder
-            reason = (
-                f"keeps mounting {folder} of the hosts, as it is deployed. "
-                "To use the project's folder, replace ${PWD} with a relative path"
-            )
-            project.warn(path, reason)
-
-
 def warn_of_host_folders(project: model.Project) -> None:
     """Warn once of each mounted path of the hosts that does not come with a new one."""
     known = {"", *_STANDARD}
-    for path, volume in _list_mounts(project):
+    for path, volume in list_mounts(project):
         if isinstance(volume.get("source"), model.LocalPath):
             continue
         try:

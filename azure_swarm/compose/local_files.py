@@ -60,7 +60,6 @@ def attach(
     that is already `deployed` keeps its meaning.
     """
     project_names.keep_volumes(project, deployed)
-    data_folders.keep_bind_mounts(project, deployed)
     data_folders.warn_of_host_folders(project)
     data = data_folders.declare_volumes(project, deployed)
 

@@ -23,6 +23,7 @@ from azure_swarm.operate.stack import (
 from azure_swarm.providers.swarm import options
 from azure_swarm.providers.swarm.transport.hosts import Hosts
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+lazy from azure_swarm.operate.stack import release_state
 
 SSH_MODULE = "azure_swarm.providers.swarm.transport.ssh_hosts"
 
@@ -61,6 +62,7 @@ class Stack:
         self._pulumi = pulumi
         self._connect = connect
         self._shows_secrets = True
+        self._refuses_newer_format = False
         # Cached state exports, keyed by whether their secrets are decrypted.
         self._exports: dict[bool, Any] = {}
         self._is_decrypted_by_pulumi = threading.Event()
@@ -118,7 +120,7 @@ class Stack:
 
     def open_other(self, name: str) -> Stack:
         """Return another stack of the project, on the same cloud."""
-        return Stack(
+        other = Stack(
             self.project,
             name,
             self.cloud,
@@ -126,6 +128,8 @@ class Stack:
             pulumi=self.pulumi.open_other(name),
             connect=self._connect,
         )
+        other._refuses_newer_format = self._refuses_newer_format
+        return other
 
     def run(self, *arguments: str) -> int:
         """Run Pulumi on the user's terminal and return its exit code."""
@@ -140,6 +144,13 @@ class Stack:
         """Run Pulumi and return its exit code, errors and changes."""
         self._exports.clear()
         return self.pulumi.run_with_report(*arguments, listener=listener)
+
+    def refuse_newer_format(self) -> None:
+        """Let each later read of the state raise a `ToolError` if its format is unknown.
+
+        Every command reads the state before it changes anything, so this costs no further export.
+        """
+        self._refuses_newer_format = True
 
     def forget_state(self) -> None:
         """Discard the cached Pulumi state."""
@@ -215,11 +226,14 @@ class Stack:
         """The exported Pulumi state of all clusters, or None if the stack does not exist."""
         if self._shows_secrets not in self._exports:
             if self._shows_secrets:
-                self._exports[True] = self._read_decrypted()
+                export = self._read_decrypted()
             elif True in self._exports:
-                self._exports[False] = state.drop_plaintext(self._exports[True])
+                export = state.drop_plaintext(self._exports[True])
             else:
-                self._exports[False] = self.pulumi.read("stack", "export")
+                export = self.pulumi.read("stack", "export")
+            if self._refuses_newer_format:
+                release_state.require_known_format(export)
+            self._exports[self._shows_secrets] = export
         return self._exports[self._shows_secrets]
 
     def derive_key(self) -> concurrent.futures.Future[bytes] | None:

@@ -6,11 +6,11 @@ All paths in hashes and results are relative to the project's folder.
 import os
 import pathlib
 import shlex
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from azure_swarm import compose, lookups
 from azure_swarm.compose import env_sources, file_trees, local_folders, model
-from azure_swarm.releases import origins, record
+from azure_swarm.releases import origins
 
 _UNHASHED = ""
 """Stands for a mounted folder, or for a private file in one."""
@@ -86,58 +86,8 @@ def list_inputs(project: compose.Project) -> list[pathlib.Path]:
     return sorted(set(map(file_trees.locate, local)))
 
 
-def estimate_changed(
-    stored: record.Record, project: compose.Project
-) -> tuple[origins.Origin, list[str] | None]:
-    """Return the commit and the edited files of an application without `DeployedFiles`.
-
-    Version 0.4.0 records only that commit, and the hashes of a release's compose files. The
-    list is None if neither shows whether the current checkout differs.
-    """
-    here = pathlib.Path.cwd()
-    name = project.stack
-    project_commit, commit = stored.checkouts.get(name, ["", ""])
-    has_failed = name in map(record.get_application, stored.failed)
-    if not commit or (has_failed and commit == project_commit):
-        commit = stored.checkout
-    last = stored.find_last_change(name)
-    released = last.get_origin(name) if last else origins.Origin()
-    hashes = released.files
-    origin = origins.Origin(commit=commit, dirty=released.dirty, files=hashes)
-
-    inputs = {os.path.relpath(path) for path in list_inputs(project)}
-    is_released = bool(last and hashes and last.matches_files(name, here))
-    changed = _list_edited_since(commit, project.directory, inputs | hashes.keys())
-    if changed is not None:
-        # An edit is often committed after it has been deployed.
-        changed = [one for one in changed if not (is_released and one in hashes)]
-        is_doubtful = changed and released.dirty and is_released
-        return origin, None if is_doubtful else changed
-    if not is_released:
-        return origin, list_changed(origin, here) or None
-    return origin, [] if inputs <= hashes.keys() else None
-
-
-def _list_edited_since(
-    commit: str, folder: pathlib.Path, paths: Collection[str]
-) -> list[str] | None:
-    """List the files at some paths that differ from a commit; None if git cannot tell."""
-    top = _find_repository(folder)
-    if not (commit and top):
-        return None
-    options = ["--name-only", "--no-renames", "--no-relative", "-z"]
-    places = sorted(map(os.path.abspath, paths))
-    output = lookups.git(
-        top, "--literal-pathspecs", "diff", *options, commit, "--", *places
-    )
-    if output is None:
-        return None
-    return sorted(
-        os.path.relpath(top / name) for name in os.fsdecode(output).split("\0") if name
-    )
-
-
-def _find_repository(folder: pathlib.Path) -> pathlib.Path | None:
+def find_repository(folder: pathlib.Path) -> pathlib.Path | None:
+    """Return the top folder of the git checkout that contains a folder."""
     output = lookups.git(folder, "rev-parse", "--show-toplevel")
     return pathlib.Path(os.fsdecode(output).rstrip("\n")) if output else None
 
@@ -156,8 +106,8 @@ def advise_restoring(
     """
     commit = origin.files_commit or origin.commit
     first = project / next(iter(origin.files), paths[0])
-    own = _find_repository(project)
-    top = _find_repository(first.parent) or own
+    own = find_repository(project)
+    top = find_repository(first.parent) or own
     if not (commit and top):
         return "undo these edits"
     place = [] if top == own else ["-C", env_sources.show(top)]

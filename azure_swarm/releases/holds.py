@@ -219,7 +219,7 @@ def _is_job(
 def _is_shared(hold: record.Hold, other: record.Hold) -> bool:
     """True if two holds may reject the image of one source.
 
-    Promotions of 0.3.0 and `imagesFrom` record only digests, which do not show their source.
+    A hold may have only digests, as with `imagesFrom`, which do not show their source.
     """
     if not all(one.replaces_image or one.is_suspended for one in (hold, other)):
         return False

@@ -21,11 +21,11 @@ class Origin:
     """Whether the checkout had uncommitted changes."""
     person: str = ""
     files: Mapping[str, str] = dataclasses.field(default_factory=dict, compare=False)
-    """The result of `hash_files` for an application's compose files; 0.3.0 has none."""
+    """The result of `hash_files` for an application's compose files."""
     files_commit: str = dataclasses.field(default="", compare=False)
     """The commit of those files. During a rollback, it is newer than that of the images."""
     mounted: Mapping[str, str] = dataclasses.field(default_factory=dict, compare=False)
-    """The result of `file_changes.hash_mounted` for its other files; 0.4.0 has none."""
+    """The result of `file_changes.hash_mounted` for its other files."""
 
     @property
     def title(self) -> str:

@@ -251,7 +251,7 @@ def _add_release(outcome: Outcome, stored: record.Record) -> None:
         if plan.hold:
             stored.holds[name] = plan.hold
             if plan.is_suspended and name in stored.services:
-                # This completes a rollback of 0.3.0, which did not hold jobs.
+                # A job that joins a rollback in this update counts as restored, without a release.
                 stored.services[name] = services[name] = plan.hold.target
 
     applications = _choose_origins(outcome, stored, services)

@@ -174,7 +174,7 @@ def _find_older_port(
 ) -> str:
     """Return the deployed backend port if older code needs it instead of the requested port."""
     update = situation.update
-    port = service.deployed.backend_ports or update.routed_ports.get(service.name, "")
+    port = service.deployed.backend_ports
     # After the loss of the swarm, only the release record has the port.
     for version in update.record.list_working(service.name):
         port = port or version.backend_ports

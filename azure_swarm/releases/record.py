@@ -6,13 +6,13 @@ import pathlib
 from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from azure_swarm import hints
-from azure_swarm.engine_api import Service, automation, one_off_jobs
+from azure_swarm.engine_api import Service, automation, comparison, one_off_jobs
 from azure_swarm.releases import baselines, deployed_files, origins, versions
 
 Services = Mapping[str, versions.Version]
 """Versions by service, such as `shop_web`."""
 Origins = Mapping[str, origins.Origin]
-"""The commit of each application in its own repository. Older records do not have it."""
+"""The commit of each application in its own repository. It may be unknown."""
 
 BUILT_IN = ("monitoring", "sites")
 """These applications belong to the version of azure-swarm, and are in no release."""
@@ -171,7 +171,7 @@ class Promotion:
     """Whether the other stack has another passphrase, so that updates cannot read it."""
     applications: Origins = dataclasses.field(default_factory=dict)
     sources: Mapping[str, str] = dataclasses.field(default_factory=dict)
-    """The `Version.source` of each digest. Promotions of 0.3.0 do not have it."""
+    """The `Version.source` of each digest. It may be unknown."""
     tested_ports: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The release's backend ports, for each service whose compose files have changed since."""
 
@@ -205,9 +205,9 @@ class Record:
     checkout: str = ""
     """The commit whose files were deployed last. The images may be from another one."""
     complete_checkout: str = ""
-    """The commit of the last update that neither failed nor kept the images; 0.3.0 has none."""
+    """The commit of the last update that neither failed nor kept the images, if any."""
     deployed_with: str = ""
-    """The version of azure-swarm that ran the last update; empty before 0.3.0."""
+    """The version of azure-swarm that ran the last update; empty if that is unknown."""
     platform: str = ""
     """The platform that the images in `services` were built for."""
     declared: list[str] = dataclasses.field(default_factory=list)
@@ -220,7 +220,7 @@ class Record:
     files: dict[str, deployed_files.DeployedFiles] = dataclasses.field(
         default_factory=dict
     )
-    """The files of each application. Version 0.4.0 drops them, so they are never outdated."""
+    """The files that each application was last deployed from."""
 
     @property
     def newest(self) -> int:
@@ -397,6 +397,16 @@ class Record:
         for application in changed:
             self.rolled_back.pop(application, None)
 
+    def complete_current(self) -> None:
+        """Add the deployed services' configuration to a current release that lists only images."""
+        for name, version in self.services.items():
+            release = self.find_current(get_application(name))
+            known = release and release.services.get(name)
+            if release and known and not known.hashes and known.is_same(version):
+                services = {**release.services, name: version}
+                index = self.releases.index(release)
+                self.releases[index] = dataclasses.replace(release, services=services)
+
     def renew_ids(self, name: str, recreated: versions.Version) -> None:
         """Record that a lost service has been recreated, which is not a change of it."""
         lost = self.services[name]
@@ -558,3 +568,12 @@ def list_changed(before: Services, after: Services) -> list[str]:
     shared = before.keys() & after.keys()
     unchanged = {name for name in shared if before[name].is_same(after[name])}
     return sorted({*before, *after} - unchanged)
+
+
+def add_digests(services: Services, pinned: Mapping[str, str]) -> Services:
+    """Add a digest to each service's image tag, if its image in `pinned` has the same tag."""
+    completed = dict(services)
+    for name, version in services.items():
+        if comparison.is_pinned(version.image, pinned.get(name)):
+            completed[name] = dataclasses.replace(version, image=pinned[name])
+    return completed

@@ -13,12 +13,15 @@ import azure_swarm
 from azure_swarm.releases import baselines, deployed_files, origins, record, versions
 
 TYPE = "azure-swarm:components:ReleaseRecord"
-FORMAT = 4
-"""Raise this for a change that older clients must not ignore. They skip unknown fields."""
+FORMAT = 5
+"""Raise this for a change that an installed version must not ignore, since it skips unknown fields.
+
+Every version refuses a higher format, and reads the lower ones through `migrations`.
+"""
 
 
 class FormatError(Exception):
-    """The record has a format that this version does not know."""
+    """The record has a format that only a later version knows."""
 
 
 def make_name(swarm: str) -> str:
@@ -60,10 +63,10 @@ def encode(source: record.Record, make_secret: Callable[[str], Any]) -> dict[str
 def require_known_format(outputs: Mapping[str, Any]) -> None:
     """If the release record's format is unknown, raise a `FormatError` with upgrade advice."""
     found = int(outputs.get("format", FORMAT))
-    if found != FORMAT:
+    if found > FORMAT:
         raise FormatError(
             f"The release record of this stack has format {found}, but this version of "
-            f"azure-swarm only supports format {FORMAT}. Install azure-swarm "
+            f"azure-swarm only supports formats up to {FORMAT}. Install azure-swarm "
             f"{outputs.get('writtenBy')} or later. If a colleague has upgraded the "
             "project, pull their change of requirements.txt."
         )
@@ -92,8 +95,6 @@ def decode(outputs: Mapping[str, Any]) -> record.Record:
     data["unreleased"] = {name: known[key] for name, key in data["unreleased"].items()}
     for name, keys in data.get("attempted", {}).items():
         data["attempted"][name] = [known[key] for key in keys]
-    # 0.3.0 does not record which of the failed services had newer code.
-    data.setdefault("tried_newer", list(data.get("failed", ())))
     for release in data["releases"]:
         release["origin"] = make(origins.Origin, release["origin"])
         release["applications"] = _make_origins(release)

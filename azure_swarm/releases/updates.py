@@ -1,7 +1,6 @@
 """The release record and the request with which one update of a cluster starts."""
 
 import dataclasses
-from collections.abc import Mapping
 
 from azure_swarm.engine_api import Service, one_off_jobs
 from azure_swarm.releases import requests
@@ -19,8 +18,6 @@ class Update:
     """The promotion that `up --build` ends if it succeeds. The command has marked it incomplete."""
     copies_images: bool = False
     """Whether the settings may replace a build with another stack's image."""
-    routed_ports: Mapping[str, str] = dataclasses.field(default_factory=dict)
-    """The backend ports of the last complete routes, because 0.3.0 gave services no port label."""
 
     @property
     def keeps_images(self) -> bool:

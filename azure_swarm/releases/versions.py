@@ -56,7 +56,7 @@ _NAMED_HOST = re.compile(r"//[a-z][\w.-]*:\d+")
 
 @dataclasses.dataclass(frozen=True)
 class Version:
-    """A service's image and configuration. Records in storage format 3 have only the image."""
+    """A service's image and configuration. The swarm's release list has only the image."""
 
     image: str
     source: str = ""
@@ -71,10 +71,7 @@ class Version:
     values: Parts = dataclasses.field(default_factory=dict, repr=False)
     """The parts that a rollback can restore. Parts with secret values are left out."""
     backend_ports: str = ""
-    """The ports that its routes lead to; empty if it has no routes, or 0.3.0 deployed it.
-
-    This part has no hash, because 0.3.0 would take an unknown hash for a fix.
-    """
+    """The ports that its routes lead to; empty if it has no routes, or they are unknown."""
     port_parts: Sequence[str] = dataclasses.field(default=(), compare=False)
     """The parts that set a backend port, such as `variable PORT`."""
     is_retriable: bool = False

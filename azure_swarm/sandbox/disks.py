@@ -11,24 +11,22 @@ FOLDER = f"{SHARED}/.disks"
 """Hidden, since the routing mesh of a machine reads everything else there."""
 DEVICES = ("b 7:* rwm", "c 10:237 rwm")
 """Docker's rules for a container that uses loop devices."""
-GROUPS = "/sys/fs/cgroup"
 ATTACH = "\nattach "
 """Only the script of a machine with disks contains this."""
 _LINKS = "/dev/disk/azure/data/by-lun"
 # All machines share this computer's loop devices. A device reports the path that its
 # file had when it was attached. A machine may run its script twice at once, when that
 # changes during its boot, so the other run may have made a device meanwhile.
-_LIST = f"""\
-mv -T {SHARED}/disks {FOLDER} 2>/dev/null || true # As an earlier sandbox named it.
-list_devices() {{ # FILE [END]: END is $ to leave out devices whose file has been deleted.
+_LIST = """\
+list_devices() { # FILE [END]: END is $ to leave out devices whose file has been deleted.
     for used in /sys/block/loop*/loop/backing_file; do
-        if grep -q "/$1.img${{2-}}" "$used" 2>/dev/null; then
-            device=${{used#/sys/block/}} device=/dev/${{device%/loop/*}}
-            [ -b "$device" ] || mknod "$device" b 7 "${{device#/dev/loop}}" || [ -b "$device" ]
+        if grep -q "/$1.img${2-}" "$used" 2>/dev/null; then
+            device=${used#/sys/block/} device=/dev/${device%/loop/*}
+            [ -b "$device" ] || mknod "$device" b 7 "${device#/dev/loop}" || [ -b "$device" ]
             echo "$device"
         fi
     done
-}}
+}
 """
 _ATTACH = f"""\
 attach() {{ # LUN FILE GIB
@@ -108,17 +106,4 @@ def render_removal(file: str) -> str:
     return (
         f"{_LIST}list_devices '{file}' | xargs -r losetup -d\n"
         f"rm -f {FOLDER}/{file}.img\n"
-    )
-
-
-def render_permission(container: str) -> str:
-    """Return the script that lets a running container use loop devices.
-
-    Only version 1 of cgroups can do that.
-    """
-    lines = "; ".join(f"echo '{rule}' >\"$group/devices.allow\"" for rule in DEVICES)
-    # The container's own group comes before those of its services.
-    return (
-        f"find {GROUPS}/devices -type d -path '*{container}*' | while read -r group; "
-        f"do {lines}; done\n"
     )

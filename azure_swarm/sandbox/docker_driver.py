@@ -16,6 +16,7 @@ import sys
 from collections.abc import AsyncIterator, Awaitable, Iterable
 from typing import Any
 
+from azure_swarm.migrations import format_1
 from azure_swarm.providers import kit
 from azure_swarm.sandbox import (
     acme,
@@ -164,7 +165,7 @@ class DockerDriver(Driver):
     async def create_server(self, record: Record) -> None:
         """Start a server at a public address unless it is running.
 
-        Replace the container of an older checkout.
+        Replace a container that runs another command.
         """
         name = self._name(record)
         is_registry = record.token == topology.REGISTRY
@@ -452,11 +453,9 @@ class DockerDriver(Driver):
         if self._applied.get(boot) == digest:
             return
 
-        has_disks = disks.ATTACH in script
-        if has_disks and not container["HostConfig"].get("DeviceCgroupRules"):
-            # An older sandbox created this machine without access to loop devices.
-            permission = disks.render_permission(container["Id"])
-            groups = {disks.GROUPS: disks.GROUPS}
+        permission = format_1.render_device_permission(container, disks.DEVICES)
+        if permission and disks.ATTACH in script:
+            groups = {format_1.CGROUPS: format_1.CGROUPS}
             await sweep.run(self._home, self._engine, permission, groups)
         await self._engine.execute(container["Name"].removeprefix("/"), script)
         self._applied[boot] = digest
@@ -480,11 +479,11 @@ class DockerDriver(Driver):
         forwards = layout.forwards()
         has_udp = any(forward.protocol == "udp" for forward in forwards)
         edge = await self._engine.find_running(self._edge)
-        # The image of an older checkout lacks the relay. A new edge loses requests.
-        is_older = (
+        # The relay of UDP ports must be that of the current image. A new edge loses requests.
+        is_outdated = (
             edge is not None and edge["Config"]["Image"] != names.services_image()
         )
-        if edge is None or (is_older and has_udp):
+        if edge is None or (is_outdated and has_udp):
             edge = await self._start_edge()
 
         gateway_ports = [forward.port for forward in forwards if not forward.public]

@@ -38,7 +38,7 @@ from collections.abc import Mapping, Sequence
 
 from azure_swarm import hints, setup, user_files
 from azure_swarm.sandbox import certificates
-lazy from azure_swarm.sandbox import passphrase
+lazy from azure_swarm.migrations import format_1
 
 _FOLDER = pathlib.Path(__file__).resolve().parent
 _ROOT = _FOLDER.parents[1]
@@ -129,8 +129,8 @@ def enter(environment: Mapping[str, str], project: pathlib.Path) -> dict[str, st
     if not file.exists() or not file.stat().st_size:
         user_files.write_private(file, f"{secrets.token_urlsafe(24)}\n".encode())
         (folder / "passphrase-fits").touch(0o600)
-    elif users is not None and not (folder / "passphrase-fits").exists():
-        passphrase.choose(folder, users)
+    elif users is not None:
+        format_1.recover_passphrase(folder, users)
 
     quoted = str(folder).replace("%", "%25").replace("#", "%23").replace("?", "%3F")
     variables |= {

@@ -1,9 +1,4 @@
-"""Keeps the secrets of an older sandbox readable.
-
-An older version encrypted them with the user's PULUMI_CONFIG_PASSPHRASE. Pulumi prefers
-that variable to the sandbox's own file, but the variable is meant for Azure. Older
-versions also wrote secrets into the project, where only their key tells them from Azure's.
-"""
+"""Tells the sandbox's encrypted settings from Azure's, by the key that opens them."""
 
 import hashlib
 import pathlib
@@ -29,17 +24,3 @@ def can_decrypt(mirrored_file: pathlib.Path, ciphertexts: Sequence[str]) -> bool
         user_files.write_private(cache, pulumi_secrets.derive_key(own, salt).result())
     key = cache.read_bytes()
     return all(pulumi_secrets.can_decrypt(key, text) for text in ciphertexts)
-
-
-def choose(folder: pathlib.Path, users: str) -> None:
-    """Write the passphrase that fits into the file, and leave a note that it does."""
-    file = folder / "passphrase"
-    settings = folder.glob("project/Pulumi.*.yaml")
-    salts = list(filter(None, map(pulumi_secrets.find_salt, settings)))
-
-    own = file.read_text("utf-8").strip()
-    for passphrase in (own, users):
-        if not salts or any(pulumi_secrets.fits(passphrase, salt) for salt in salts):
-            user_files.write_private(file, f"{passphrase}\n".encode())
-            (folder / "passphrase-fits").touch(0o600)
-            return

@@ -14,6 +14,7 @@ import yaml
 from azure_swarm import user_files, yaml_edits
 from azure_swarm.sandbox import home, passphrase
 from azure_swarm.yaml_edits import Path, Values
+lazy from azure_swarm.migrations import format_3
 
 FOLDER = "private"
 _DIGESTS = "imageDigests"
@@ -52,21 +53,13 @@ class PrivateSettings:
         return {path: _interpret_value(path, value) for path, value in values.items()}
 
     def adopt(self, original: str, last: str) -> None:
-        """Keep the sandbox's values in `last`, the mirror's previous text.
-
-        Earlier releases wrote them into the project, where Azure's may replace them.
-        """
+        """Keep the sandbox's values in `last`, the mirror's previous text."""
         if not _MENTION.search(last):
             return
         foreign = self._list_foreign(self._parse(original).values)
-        displaced = {
-            path: text
-            for path, text in self._parse(last).values.items()
-            if _overlaps(path, foreign)
-            and _is_private(path, text)
-            and self._can_decrypt(text)
-        }
-        self._store(displaced | self._own)
+        mirrored = self._parse(last).values
+        displaced = format_3.find_displaced_secrets(mirrored, foreign, self._is_own)
+        self._store({**displaced, **self._own})
 
     def make_mirror(self, original: str) -> str:
         """Return the project's text with the sandbox's values in place of Azure's."""
@@ -89,16 +82,20 @@ class PrivateSettings:
             for path, text in after.items()
             if _unquote(text) != _unquote(before.get(path, ""))
             # Removing the last entry of a map leaves an empty map.
-            and not (text == _EMPTY_MAP and _overlaps(path, removed))
+            and not (text == _EMPTY_MAP and yaml_edits.overlaps(path, removed))
         }
         private = {
             path: text
             for path, text in written.items()
-            if _is_private(path, text) or _overlaps(path, foreign)
+            if _is_private(path, text) or yaml_edits.overlaps(path, foreign)
         }
 
         shared = _drop(written, private)
-        deleted = [path for path in removed if not _overlaps(path, self._own | private)]
+        deleted = [
+            path
+            for path in removed
+            if not yaml_edits.overlaps(path, self._own | private)
+        ]
         self._store(_drop(self._own, [*removed, *written]) | private)
         wanted = _drop(document.values, [*deleted, *shared]) | shared
         return original if wanted == document.values else document.replace(wanted)
@@ -109,6 +106,9 @@ class PrivateSettings:
             for path, text in values.items()
             if _is_digest(path) or not self._can_decrypt(text)
         ]
+
+    def _is_own(self, path: Path, text: str) -> bool:
+        return _is_private(path, text) and self._can_decrypt(text)
 
     def _can_decrypt(self, text: str) -> bool:
         ciphertexts = yaml_edits.list_ciphertexts(yaml.compose(text))
@@ -157,10 +157,9 @@ def _is_private(path: Path, text: str) -> bool:
     return _is_digest(path) or bool(yaml_edits.list_ciphertexts(yaml.compose(text)))
 
 
-def _overlaps(path: Path, others: Iterable[Path]) -> bool:
-    """True if a path is one of the others, or is above or below one of them."""
-    return any(path[: len(other)] == other[: len(path)] for other in others)
-
-
 def _drop(values: Values, paths: Iterable[Path]) -> dict[Path, str]:
-    return {path: text for path, text in values.items() if not _overlaps(path, paths)}
+    return {
+        path: text
+        for path, text in values.items()
+        if not yaml_edits.overlaps(path, paths)
+    }

@@ -173,8 +173,6 @@ def keep_known(
     Use it only for a value that updates never change, such as a static IP address.
     """
     args: sdk.FixedOutputArgs = {"owner_id": owner.id, "output": output}
-    # `retain_on_delete` lets an older azure-swarm release, which does not know this type,
-    # remove the resource from the state without calling the provider.
     opts = pulumi.ResourceOptions(parent=parent, retain_on_delete=True)
     fixed = sdk.FixedOutput(f"{name}-known", args, opts)
     # Also depend on the owner, because a generated ARM template has no `FixedOutput` to wait for.

@@ -298,8 +298,6 @@ class ContainerHost(pulumi.ComponentResource):
         update = self._software.config.make_update(our_daemon)
         if update != host_config.NO_UPDATE:
             args["config"] = update
-        # `retain_on_delete` lets an older azure-swarm release, which does not know this type,
-        # remove the resource from the state without calling the provider.
         kept = pulumi.ResourceOptions(retain_on_delete=True)
         opts = pulumi.ResourceOptions.merge(opts, kept)
         return sdk.HostSoftware(f"{self.host_name}-software", args, opts)

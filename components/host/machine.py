@@ -313,8 +313,6 @@ def create_machine(
         "identity_ids": [identity_id] if identity_id else [],
         "overrides": _record_overrides(machine, host_name, virtual_machine),
     }
-    # `retain_on_delete` lets an older azure-swarm release, which does not know this type,
-    # remove the resource from the state without calling the provider.
     kept = pulumi.ResourceOptions(parent=parent, retain_on_delete=True)
     settings = sdk.MachineSettings(f"{host_name}-settings", settings_args, kept)
 

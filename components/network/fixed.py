@@ -10,11 +10,10 @@ import pulumi
 
 from azure_swarm import arm, defaults, wording
 from azure_swarm.components import inputs, last_update, options, validators
+from azure_swarm.migrations import format_1, format_4
 
 NETWORK = "azure-swarm:components:ClusterNetwork"
 GROUP = "azure-native:resources:ResourceGroup"
-NEWER_RELEASE = " and azure-swarm newer than 0.4.0, which would admit all clients"
-"""Follows the stored port of a network with client networks, so that 0.4.0 refuses to open it."""
 # Maps each network output to its option name and its description in error messages.
 _FIELDS = {
     "location": ("location", "region"),
@@ -25,7 +24,7 @@ _FIELDS = {
     "swarmSubnetSize": ("swarm_subnet_size", "subnet size"),
     "privateLoadBalancer": ("private_load_balancer", "kind of load balancer"),
 }
-# The values of the settings that are stored only if they are set, which old states never are.
+# The values of the settings that are stored only if they are set.
 _UNSET: dict[str, Any] = {"privateLoadBalancer": False}
 
 
@@ -101,7 +100,7 @@ def refuse_move(args: pulumi.ResourceHookArgs, regions: set[str] | None = None) 
     after Azure rejected the region. If an update then moved to another region and was killed,
     it saved only its inputs, so these are compared instead of the outputs.
     """
-    facts = args.old_outputs or {}
+    facts = format_4.upgrade_network(args.old_outputs or {})
     if regions is not None and "location" in facts and facts["location"] not in regions:
         begun = args.old_inputs or {}
         facts = begun if begun.get("location") in regions else {}
@@ -110,8 +109,6 @@ def refuse_move(args: pulumi.ResourceHookArgs, regions: set[str] | None = None) 
 
     for key, (field, what) in _FIELDS.items():
         current = facts.get(key, _UNSET.get(key))
-        if isinstance(current, str):
-            current = current.removesuffix(NEWER_RELEASE)
         wanted = (args.new_inputs or {}).get(key, _UNSET.get(key))
         is_known = wanted is not None and not pulumi.contains_unknowns(wanted)
         if is_known and current not in (None, wanted):
@@ -145,9 +142,8 @@ def refuse_new(
     """Raise `refusal`, unless the environment is already deployed with the same invalid fields."""
     if refusal is None:
         return
-    kept = [] if args.old_inputs is None else (args.old_outputs or {}).get("wrong")
-    if kept is None:
-        # An older release, which did not make these checks, wrote this state.
-        return
-    if any(conflict.field not in kept for conflict in refusal.conflicts):
+    invalid = {conflict.field for conflict in refusal.conflicts}
+    if args.old_inputs is not None:
+        invalid -= {*format_1.list_tolerated(args.old_outputs or {}, invalid)}
+    if invalid:
         raise refusal

@@ -14,6 +14,7 @@ from azure_swarm.components import inputs, last_update, options, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import machine
 from azure_swarm.components.network import public_address
+from azure_swarm.migrations import format_2
 
 _DISK_GIB = 30
 
@@ -66,9 +67,8 @@ class JumpHost(pulumi.ComponentResource):
             host_options=host_options,
             user_data=boot.jump_host_facts(ssh.ADMIN_USER, software),
         )
-        # A jump host from an earlier release cannot update its SSH keys in place. Keep it until
-        # the keys must change.
-        sealed_facts = boot.sealed_jump_host_facts(ssh.ADMIN_USER, software)
+        # A sealed jump host cannot update its SSH keys in place. Keep it until they must change.
+        sealed_facts = format_2.seal_jump_host(spec.user_data, ssh.ADMIN_USER)
         sealed = dataclasses.replace(spec, user_data=sealed_facts)
         if last_update.has_machine(sealed.make_host_name(place)):
             if place.operators is None and not last_update.is_rotating_keys():

@@ -113,7 +113,6 @@ class ClusterNetwork(pulumi.ComponentResource):
         facts = {**fixed_facts, "openPorts": self.open_ports, "wrong": wrong}
         if network.client_networks:
             facts["restricted"] = True
-            fixed_facts["dataPathPort"] += fixed.NEWER_RELEASE
         hooks = fixed.make_options(name, network, refusal)
         opts = pulumi.ResourceOptions.merge(opts, hooks)
         # Everything else waits for the network, so nothing changes if an output is invalid.

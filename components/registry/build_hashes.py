@@ -1,6 +1,6 @@
 """Hashes the inputs of a build: its files, Dockerfile, arguments and options.
 
-Earlier versions and an older `defaultsVersion` hash more inputs. Their hashes are kept as
+An older `defaultsVersion` hashes more inputs. Its hashes, also with the cache options, are kept as
 aliases, so that the same inputs still match the images and rollbacks of the release record.
 """
 
@@ -22,7 +22,7 @@ _CACHE_OPTIONS = ("cache_froms", "cache_tos")
 class BuildInputs:
     """Everything that an image is built from.
 
-    The default platform is excluded, because earlier releases did not set it.
+    The default platform is excluded, because it is the build's own replacement trigger.
     """
 
     context: pathlib.Path

@@ -27,7 +27,7 @@ _TIMEOUTS = pulumi.CustomTimeouts(create="3h", update="3h")
 # Docker Engine uses Docker Hub credentials only if they have this server address.
 _DOCKER_HUB = "https://index.docker.io/v1/"
 _CACHE_VARIABLE = "AZURE_SWARM_BUILD_CACHE"
-# These inputs differ between machines, or are missing in an older state. A change that matters
+# These inputs differ between machines, or may be missing in the state. A change that matters
 # also changes a trigger, and Pulumi then gives the new build its current inputs.
 _MACHINE_INPUTS = (
     "builder",

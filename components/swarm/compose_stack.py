@@ -44,6 +44,7 @@ from azure_swarm.components.swarm.volumes import (
 from azure_swarm.compose import data_folders, env_sources
 from azure_swarm.engine_api import ApiObject, Service, comparison, disk, one_off_jobs
 from azure_swarm.engine_api import names as engine_names
+from azure_swarm.migrations import format_4
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import record, requests, versions
 from azure_swarm.releases import storage as record_storage
@@ -244,6 +245,7 @@ def convert_project(
     name = project.stack
     owner = f"ComposeStack '{name}'"
     try:
+        format_4.keep_bind_mounts(project, deployed)
         compose.attach_local_files(project, deployed)
         model = compose.convert(project, engine)
     except compose.ComposeError as error:

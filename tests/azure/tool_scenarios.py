@@ -200,8 +200,8 @@ def pull_requests_lose_the_access_of_the_older_workflow(world):
     )
 
     group.distrust_pull_requests(access.DEPLOYER)
-    github.delete_shared_passphrase()
-    github.delete_shared_passphrase()
+    github.delete_passphrase("preview")
+    github.delete_passphrase("preview")
     github.set_variables({"ARM_CLIENT_ID": "new"})
 
     assert group.create_identity(access.DEPLOYER) == identity

@@ -140,9 +140,6 @@ def test_the_real_engine_previews_an_output_and_refuses_before_any_change(lab):
 def test_a_restricted_stack_opens_only_on_request(lab):
     program = Program(lab)
     program.up(_PARTNER)
-    # Release 0.4.0 refuses a stored port that differs from its own.
-    guard = '"dataPathPort": "4789 and azure-swarm newer than 0.4.0'
-    assert guard in program.ada.pulumi("stack export -s dev").text
 
     text = program.refuse("")
     (advised,) = set(re.findall(r"whole internet, set it to (\[.*?\])", text))
@@ -152,7 +149,6 @@ def test_a_restricted_stack_opens_only_on_request(lab):
 
     assert '"sourceAddressPrefix": "Internet"' in opened
     assert program.read_azure() == opened
-    assert guard not in program.ada.pulumi("stack export -s dev").text
 
 
 def test_an_output_cannot_stand_for_the_internet(fast_lab):

@@ -226,22 +226,6 @@ def test_an_older_project_is_told_how_to_get_the_new_defaults(ada):
     assert "safer defaults" not in ada.must("preview").text
 
 
-def test_a_newer_format_is_refused_with_the_version_to_install(ada, monkeypatch):
-    with monkeypatch.context() as newer:
-        newer.setattr(storage, "FORMAT", 5)
-        newer.setattr(storage, "require_known_format", lambda _outputs: None)
-        newer.setattr("azure_swarm.__version__", "0.9.0")
-        ada.release("v2")
-    ada.code("v3")
-
-    results = [ada.run(line) for line in ("up --yes", "rollback --yes", "releases")]
-    results.append(ada.pulumi(notes.PLAIN_UP))
-
-    assert all(result.code for result in results)
-    assert all("Install azure-swarm 0.9.0 or later" in one.text for one in results)
-    assert ada.lab.running() == {"web": "v2"}
-
-
 def test_a_stack_records_the_version_that_deployed_it(ada, monkeypatch):
     monkeypatch.setattr("azure_swarm.__version__", "0.9.0")
     ada.code("v2")

@@ -106,7 +106,6 @@ def test_an_input_has_the_spelling_of_its_language(folder, runtime, name, value)
     [
         manual.read_page("azure_swarm/scaffold/templates/__main__.py.template"),
         manual.read_page("examples/managed-database/__main__.py"),
-        "platform.deploy(settings.load())",
     ],
     ids=["init", "extended", "fork"],
 )

@@ -1,6 +1,6 @@
 """Show what `up` would change."""
 
-from azure_swarm.operate.deployment import image_options, outcomes, runs, targets
+from azure_swarm.operate.deployment import image_options, runs, targets
 from azure_swarm.operate.display import runners
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import requests
@@ -32,6 +32,5 @@ def run(
 def _preview(stack: Stack, request: requests.Request, runner: runners.Runner) -> int:
     if code := runs.prepare_stack(stack):
         return code
-    outcomes.show_upgrade_hints(stack)
     with request.publish():
         return runner.preview(targets.list_options(stack, request))

@@ -119,7 +119,7 @@ def _summarize(stack: Stack, plan: rollback_plans.Plan) -> image_plans.Plan:
     ]
     oldest = min(plan.targets.values(), key=lambda release: release.number)
     if not all(version.hashes for version in oldest.services.values()):
-        remarks.append("An older azure-swarm recorded only the images of this release.")
+        remarks.append("Only the images of this release are recorded.")
     if changed := history.list_changed_settings(stack, oldest.origin):
         remarks.append(f"Settings that have changed since then: {', '.join(changed)}.")
     return image_plans.Plan(image_plans.list_digests(images), times, "\n".join(remarks))

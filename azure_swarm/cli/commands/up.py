@@ -109,6 +109,5 @@ def _prepare(stack: Stack) -> int:
         terminal.log(advice)
     if code := runs.prepare_stack(stack):
         return code
-    outcomes.show_upgrade_hints(stack)
     updates.check_prerequisites(stack)
     return updates.prepare_state(stack)

@@ -5,6 +5,7 @@ from azure_swarm.cli.schema import CMD, HOST, SERVICE, Command, Option, Subject,
 COMMANDS = {
     "cp": Command(
         Subject.ENTER,
+        changes_data=True,
         summary="Copy files to or from a service or volume, or from a backup.",
         details="""
             One argument is SERVICE:PATH or VOLUME:PATH. The other is a local path, or
@@ -63,6 +64,7 @@ COMMANDS = {
     ),
     "run": Command(
         Subject.ENTER,
+        changes_data=True,
         summary="Run a one-off command with a service's image, secrets and networks.",
         details="""
             As with `docker compose run`, input, output and the exit code pass through

@@ -72,9 +72,9 @@ def set_variables(variables: Mapping[str, str]) -> None:
             )
 
 
-def delete_shared_passphrase() -> None:
-    """Delete the secret through which the older workflow gave prod's passphrase to previews."""
-    path = f"{_REPOSITORY}/environments/preview/secrets/{passphrase.VARIABLE}"
+def delete_passphrase(environment: str) -> None:
+    """Delete the state's passphrase from the secrets of a GitHub environment, if it is there."""
+    path = f"{_REPOSITORY}/environments/{environment}/secrets/{passphrase.VARIABLE}"
     try:
         gh("api", path)
     except operate.ToolError as error:
@@ -83,7 +83,7 @@ def delete_shared_passphrase() -> None:
         raise
     gh("api", path, "--method", "DELETE")
     terminal.log(
-        f"Deleted the secret {passphrase.VARIABLE} from the GitHub environment 'preview'."
+        f"Deleted the secret {passphrase.VARIABLE} from the GitHub environment '{environment}'."
     )
 
 

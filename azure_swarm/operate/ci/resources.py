@@ -6,6 +6,7 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.arm import catalogue
+from azure_swarm.migrations import format_3
 from azure_swarm.operate import terminal
 from azure_swarm.operate.ci import access
 from azure_swarm.operate.programs import az
@@ -36,7 +37,7 @@ class Group:
     def __init__(self, project: str, subscription_id: str, location: str) -> None:
         self._name = access.make_group_name(project)
         self._location = location
-        # Vaults and accounts need globally unique names. Older versions chose this one too.
+        # Vaults and accounts need globally unique names. A repeated setup finds them by it.
         digest = hashlib.sha256(f"{subscription_id} {project}\n".encode()).hexdigest()
         self._suffix = digest[:16]
 
@@ -90,8 +91,9 @@ class Group:
 
     def distrust_pull_requests(self, identity: str) -> None:
         """Delete the federated credentials with which pull requests log in as an identity."""
+        endings = (":pull_request", f":environment:{format_3.PREVIEW_ENVIRONMENT}")
         for name, subject in self._list_subjects(identity).items():
-            if subject.endswith((":environment:preview", ":pull_request")):
+            if subject.endswith(endings):
                 az(
                     *("identity", "federated-credential", "delete", "--yes"),
                     f"--resource-group={self._name}",

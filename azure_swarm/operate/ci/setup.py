@@ -4,6 +4,7 @@ import os
 from typing import Any
 
 from azure_swarm import operate
+from azure_swarm.migrations import format_3
 from azure_swarm.operate import messages, projects, settings_files, terminal
 from azure_swarm.operate.ci import access, github, resources, states
 from azure_swarm.operate.ci.access import Assignment
@@ -131,7 +132,7 @@ def _trust_workflow(group: resources.Group, repository: github.Repository) -> No
     """
     prefix = repository.subject_prefix
     group.distrust_pull_requests(access.DEPLOYER)
-    github.delete_shared_passphrase()
+    github.delete_passphrase(format_3.PREVIEW_ENVIRONMENT)
     group.trust(access.DEPLOYER, f"{prefix}:ref:refs/heads/{repository.branch}")
     group.trust(access.PREVIEWER, f"{prefix}:pull_request")
 

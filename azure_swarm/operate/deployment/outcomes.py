@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from azure_swarm import operate
-from azure_swarm.operate import settings_files, terminal
+from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import failing_services
 from azure_swarm.operate.display import runners
 from azure_swarm.operate.health import deployed, status
@@ -48,25 +48,6 @@ class Outcome:
         ]
         report = {"changes": changes, "releases": released, "urls": self.urls}
         return {**report, "error": self.error} if self.error else report
-
-
-def show_upgrade_hints(stack: Stack) -> None:
-    """Mention an older client's rollback or promotion, which may end."""
-    has_setting = settings_files.runs_our_program(stack.project.folder)
-    source = release_state.find_old_promotion(stack.public.whole_export)
-    if has_setting and source and not stack.settings["imagesFrom"]:
-        terminal.log(
-            f"An older azure-swarm promoted the images of stack {source} to {stack.name}, "
-            "but your settings do not record that, so 'up' builds this checkout. "
-            f"To run promoted images, use '{stack.hints.promote(source)}' instead."
-        )
-
-    for cluster in stack.public.list_clusters():
-        if number := release_state.find_old_rollback(cluster.export):
-            terminal.log(
-                f"An older azure-swarm rolled stack {stack.name} back to release {number}. "
-                "An 'up' deploys this checkout, so revert the bad change first."
-            )
 
 
 def show_success(

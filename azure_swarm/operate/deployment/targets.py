@@ -51,7 +51,7 @@ def _require_separable(cluster: Stack, application: str) -> None:
     if application in deployed and application not in separable:
         raise operate.ToolError(
             f"Application '{application}' cannot be released alone. The last full update "
-            "failed, ran with an older azure-swarm, or did not list it in a cluster's "
+            "failed, is not recorded, or did not list it in a cluster's "
             f"applications. Deploy all applications with '{cluster.hints.make('up')}'."
         )
 

@@ -116,12 +116,7 @@ def _advise_overlap(spec: Mapping[str, Any]) -> str:
 def _explain_port_change(step: events.Step) -> str:
     old = Service(step.old.get("spec"))
     new = Service(step.new.get("spec"))
-    # A service of 0.3.0 has only Traefik's own labels.
-    labels = {**old.container.get("Labels", {}), **old.labels}
-    written = [
-        f"={labels[key]}" for key in labels if key.lower().endswith(".server.port")
-    ]
-    before = routing.list_numbers(old.backend_ports or " ".join(written))
+    before = routing.list_numbers(old.backend_ports)
     after = routing.list_numbers(new.backend_ports)
     is_replaced = before - after and after - before
     if not (is_replaced or routing.match_ports(old.backend_ports, new.backend_ports)):

@@ -123,7 +123,7 @@ def check_jump_host(observation: Observation) -> list[Finding]:
         )
         return [Finding(what, why, observation.commands.make("doctor"))]
 
-    # Jump hosts of earlier releases do not repeat their setup.
+    # A jump host without our script does not repeat its setup.
     why = (
         f"{failure} Set {wording.spell('jumpSize')} to another size first, "
         "which replaces the jump host."

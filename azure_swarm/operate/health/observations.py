@@ -138,7 +138,7 @@ class Swarm:
     unchecked_hosts: Sequence[str] = ()
     """The hosts that were asked for their anonymous volumes, but did not respond."""
     release_list: Plain = dataclasses.field(default_factory=dict)
-    """The swarm's own list of releases, which has the history of older stacks."""
+    """The swarm's own list of releases, for a state without a release record."""
 
     @property
     def survey(self) -> surveys.Survey:

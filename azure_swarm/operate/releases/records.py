@@ -1,14 +1,15 @@
 """Reads the release record for a command, and adds the releases that it is missing.
 
-The program records its own updates. It cannot record the updates of older clients, or
-services that are declared outside a `ComposeStack` or in another language.
+The program records its own updates. It cannot record services that are declared outside a
+`ComposeStack` or in another language.
 """
 
 import contextlib
 import dataclasses
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 
-from azure_swarm.engine_api import Service, comparison, one_off_jobs
+from azure_swarm.engine_api import Service, one_off_jobs
+from azure_swarm.migrations import format_2, format_3
 from azure_swarm.operate import terminal
 from azure_swarm.operate.releases import history, surveys, swarm_list
 from azure_swarm.operate.stack import release_state, state
@@ -24,7 +25,7 @@ def read(stack: Stack, survey: surveys.Survey) -> record.Record:
     `ToolError` if the record cannot be read.
     """
     stored = release_state.read_record(stack.export)
-    stored = _prepend(swarm_list.make_record(survey.listed), stored)
+    stored = format_3.prepend_history(swarm_list.make_record(survey.listed), stored)
     _catch_up(stack, stored, survey)
     return stored
 
@@ -47,8 +48,7 @@ def import_missing(stack: Stack) -> None:
     """Before an update, add deployed services to the release record if it is missing them."""
     for public in stack.public.list_clusters():
         declared = release_state.find_outputs(public.export).get("declared", ())
-        is_recorded = _list_exported(public).keys() <= set(declared)
-        if is_recorded and not release_state.find_old_rollback(public.export):
+        if _list_exported(public).keys() <= set(declared):
             continue
         (view,) = [
             one for one in stack.list_clusters() if one.cluster == public.cluster
@@ -137,8 +137,7 @@ def check_age(stack: Stack) -> None:
         known = stored.releases[-1]
         if not newest or newest.number <= known.number:
             continue
-        if newest.origin.time < known.origin.time:
-            # The list is from before format 4, and still has to be imported.
+        if format_3.awaits_import(newest, known):
             continue
         effect = "'up' deploys your checkout, even if that code was rolled back since."
         stored.files = dict.fromkeys(
@@ -155,46 +154,6 @@ def check_age(stack: Stack) -> None:
             f"{newest.number}, commit {newest.origin.title}. {effect} The releases in between "
             "are missing, so check the target of a rollback."
         )
-
-
-def _prepend(older: record.Record, stored: record.Record) -> record.Record:
-    """Put the older releases that are stored on the swarm before those from the Pulumi state.
-
-    Return the state's record unchanged if the swarm has only a copy of it, or if it has already
-    dropped its first release.
-    """
-    origins = [release.origin for release in stored.releases]
-    is_copy = any(release.origin in origins for release in older.releases)
-    if is_copy or not older.releases or (stored.releases and not stored.find(1)):
-        return stored
-
-    for release in stored.releases:
-        _add(older, release)
-    return dataclasses.replace(
-        stored,
-        releases=older.releases,
-        services=older.services,
-        rolled_back=older.rolled_back,
-    )
-
-
-def _add(target: record.Record, release: record.Release) -> None:
-    images = {name: version.image for name, version in target.services.items()}
-    target.add(
-        release.origin, _add_digests(release.services, images), release.applications
-    )
-    _complete(target)
-
-
-def _complete(stored: record.Record) -> None:
-    """Add the deployed services' configuration to a current release that lists only images."""
-    for name, version in stored.services.items():
-        release = stored.find_current(record.get_application(name))
-        known = release and release.services.get(name)
-        if release and known and not known.hashes and known.is_same(version):
-            services = {**release.services, name: version}
-            index = stored.releases.index(release)
-            stored.releases[index] = dataclasses.replace(release, services=services)
 
 
 def _catch_up(stack: Stack, stored: record.Record, survey: surveys.Survey) -> None:
@@ -224,7 +183,7 @@ def _catch_up(stack: Stack, stored: record.Record, survey: surveys.Survey) -> No
         if stored.releases or "images" not in stack.outputs:
             return
         stated = exported
-    deployed = _add_digests(stated, survey.images)
+    deployed = record.add_digests(stated, survey.images)
     if is_first:
         stored.declared = [
             name for name in entries if state.is_ours(entries[name]["urn"])
@@ -232,13 +191,7 @@ def _catch_up(stack: Stack, stored: record.Record, survey: surveys.Survey) -> No
     stored.holds = {
         name: hold for name, hold in stored.holds.items() if name not in changed
     }
-
-    if number := release_state.find_old_rollback(stack.export):
-        stored.services = deployed
-        stored.rolled_back |= dict.fromkeys(record.list_applications(changed), number)
-        _complete(stored)
-    else:
-        _add_last_update(stack, stored, deployed, is_first)
+    _add_last_update(stack, stored, deployed, is_first)
 
 
 def _add_last_update(
@@ -250,12 +203,10 @@ def _add_last_update(
     updates = history.list_successes(stack)
     last = next(iter(updates), {})
     if not stored.releases:
-        # Before format 3, only the settings in Pulumi's history listed promotions.
         for update in reversed(updates):
             if digests := history.read_digests(stack, update):
-                stored.add(
-                    history.read_origin(update), _replace_digests(deployed, digests)
-                )
+                promoted = format_2.make_promoted(deployed, digests)
+                stored.add(history.read_origin(update), promoted)
 
     origin = history.read_origin(last)
     newest = stored.find(stored.newest) if stored.declared and not is_first else None
@@ -269,7 +220,7 @@ def _add_last_update(
         )
         stored.services = dict(deployed)
     stored.add(origin, deployed)
-    _complete(stored)
+    stored.complete_current()
 
 
 def _list_exported(stack: Stack) -> dict[str, versions.Version]:
@@ -280,26 +231,3 @@ def _list_exported(stack: Stack) -> dict[str, versions.Version]:
             for key, image in images.items():
                 exported[f"{application}_{key}"] = versions.Version(image)
     return exported
-
-
-def _replace_digests(
-    services: record.Services, digests: Mapping[str, str]
-) -> record.Services:
-    replaced = {}
-    for name, version in services.items():
-        repository = version.image.partition("@")[0]
-        image = f"{repository}@{digests[name]}" if name in digests else version.image
-        replaced[name] = versions.Version(image)
-    return replaced
-
-
-def _add_digests(
-    services: record.Services,
-    pinned: Mapping[str, str],
-) -> dict[str, versions.Version]:
-    """Add a digest to each service's image tag, if its image in `pinned` has the same tag."""
-    completed = dict(services)
-    for name, version in services.items():
-        if comparison.is_pinned(version.image, pinned.get(name)):
-            completed[name] = dataclasses.replace(version, image=pinned[name])
-    return completed

@@ -428,8 +428,8 @@ class Planner:
     def _hold_unchanged(self, plan: Plan) -> None:
         """Keep the next `up` from redeploying a bad image to services that are already rolled back.
 
-        These services need no update, but the release record does not keep them rolled back:
-        the user has run `rollback --lift`, or an older azure-swarm made the rollback.
+        These services need no update, but the release record does not keep them rolled back,
+        as after `rollback --lift`.
         """
         stored = self.record
         for application, release in plan.targets.items():

@@ -275,7 +275,7 @@ class Rollback:
             # An earlier release is known to load.
             "watchSeconds": 0,
         }
-        # The inputs that an older version recorded do not name the disk.
+        # The disk may be newer than the service's last update.
         if place := state.find_disk(self._stack.export):
             wanted["snapshotDiskId"] = place["diskId"]
         await provider.update(context, entry["id"], live, wanted)

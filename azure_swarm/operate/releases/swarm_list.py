@@ -1,7 +1,7 @@
-"""Reads and writes the release list that is stored in a label of a swarm config (format 3).
+"""Reads and writes the release list that is stored in a label of a swarm config.
 
 The list is a copy of the release record in the Pulumi state, without the services'
-configuration. Older versions of azure-swarm read it, and a state without a record gets its
+configuration. It shows that a state is outdated, and a state without a record gets its
 history from it.
 """
 
@@ -52,7 +52,7 @@ def make_record(listed: Mapping[str, Any]) -> record.Record:
 
 
 def write(stack: Stack, source: record.Record, one_off: Sequence[str]) -> None:
-    """Copy the release history to the swarm, where older versions of azure-swarm read it."""
+    """Copy the release history to the swarm."""
     running = source.find_running() or source.releases[-1]
     is_newest = running.number == source.newest
     listed = {
@@ -78,10 +78,7 @@ def write(stack: Stack, source: record.Record, one_off: Sequence[str]) -> None:
 
 
 def make_row(release: record.Release) -> dict[str, Any]:
-    """Return a release's number, time, commit, author and images for the swarm's release list.
-
-    Older versions of azure-swarm fail if an entry has any additional field.
-    """
+    """Return a release's number, time, commit, author and images for the swarm's release list."""
     origin = dataclasses.asdict(release.origin)
     del origin["files"], origin["files_commit"], origin["mounted"]
     return {**origin, "number": release.number, "images": release.images}

@@ -11,6 +11,7 @@ from typing import Any
 
 from azure_swarm import operate
 from azure_swarm.engine_api import ApiObject, Service, comparison
+from azure_swarm.migrations import format_4
 from azure_swarm.operate.stack import state
 from azure_swarm.releases import record, storage, versions
 
@@ -19,8 +20,15 @@ Entry = dict[str, Any]
 SERVICE = "swarm:index:Service"
 _UNFINISHED = "Its rollback has not finished."
 _CONFIG = "swarm:index:Config"
-# An older client's rollback leaves this output of the swarm, until the next `up`.
-_OLD_ROLLBACK = "rolledBackTo"
+
+
+def require_known_format(export: Any) -> None:
+    """Raise a `ToolError` if a later version of azure-swarm has written any release record."""
+    for entry in state.list_current(export, storage.TYPE):
+        try:
+            storage.require_known_format(entry.get("outputs") or {})
+        except storage.FormatError as error:
+            raise operate.ToolError(str(error)) from error
 
 
 def find_outputs(export: Any) -> Mapping[str, Any]:
@@ -28,18 +36,15 @@ def find_outputs(export: Any) -> Mapping[str, Any]:
 
     Raise a `ToolError` if their format is unknown.
     """
+    require_known_format(export)
     entries = state.list_current(export, storage.TYPE)
-    outputs = (entries[0].get("outputs") or {}) if entries else {}
-    try:
-        storage.require_known_format(outputs)
-    except storage.FormatError as error:
-        raise operate.ToolError(str(error)) from error
-    return outputs
+    return (entries[0].get("outputs") or {}) if entries else {}
 
 
 def read_record(export: Any) -> record.Record:
     """Return the release record, which may be empty. An unknown format raises a `ToolError`."""
-    return storage.decode(state.reveal(find_outputs(export)))
+    outputs = state.reveal(find_outputs(export))
+    return storage.decode(format_4.upgrade_record(outputs))
 
 
 def drop_history(whole_export: Any) -> Any:
@@ -48,23 +53,6 @@ def drop_history(whole_export: Any) -> Any:
     for entry in state.list_current(result, storage.TYPE):
         entry.pop("outputs", None)
     return result
-
-
-def find_old_rollback(export: Any) -> int:
-    """Return the release that an older azure-swarm rolled back to since the last `up`, or 0."""
-    for swarm in state.list_ours(export, "SwarmCluster"):
-        return int((swarm.get("outputs") or {}).get(_OLD_ROLLBACK, 0))
-    return 0
-
-
-def find_old_promotion(whole_export: Any) -> str:
-    """Return the stack from which an older azure-swarm promoted images, or an empty string."""
-    if state.list_current(whole_export, storage.TYPE):
-        return ""
-    for entry in state.list_current(whole_export, "pulumi:pulumi:StackReference"):
-        if state.get_name(entry["urn"]) == "images-from":
-            return str(entry["id"]).rpartition("/")[2]
-    return ""
 
 
 def index_services(export: Any) -> dict[str, Entry]:
@@ -251,7 +239,6 @@ class Edit:
             self._own.add(urn)
         for entry in state.list_current(self._cluster, storage.TYPE):
             entry["outputs"] = storage.encode(source, state.make_secret)
-        swarm.get("outputs", {}).pop(_OLD_ROLLBACK, None)
 
     def set_service(self, name: str, spec: ApiObject) -> None:
         """Replace a service's spec in the state, and mark its rollback as unfinished."""

@@ -13,6 +13,7 @@ import pulumi
 from azure_swarm import compose, defaults, hints, wording
 from azure_swarm.components import inputs, stack_hints
 from azure_swarm.compose import env_sources, file_trees
+from azure_swarm.migrations import format_4
 from azure_swarm.releases import (
     deployed_files,
     file_changes,
@@ -171,12 +172,12 @@ class ApplicationFiles:
             )
 
     def check_unrecorded(self, project: compose.Project) -> None:
-        """Report the edits of a loaded project that an older azure-swarm has deployed last."""
+        """Report the edits of a loaded project whose deployed files the record does not have."""
         stored = self._update.record
         is_deployed = self._name in record.list_applications(stored.services)
         if self._deployed or not (is_deployed and self._update.releases_nothing):
             return
-        origin, edited = file_changes.estimate_changed(stored, project)
+        origin, edited = format_4.estimate_edits(stored, project)
         if edited is None:
             self._warn_of_unknown()
         else:

@@ -12,6 +12,7 @@ from azure_swarm import compose, defaults, sites
 from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.swarm.ports import forwarding
 from azure_swarm.engine_api import Service
+from azure_swarm.migrations import format_4
 from azure_swarm.releases import versions
 
 LABEL = "azure-swarm.ready"
@@ -63,7 +64,7 @@ def make_plan(
     new = []
     required = ""
     for paths in _list_paths(models, tcp_ports):
-        if last_update.has_text(paths.name) or _is_in_probes(paths, balancer):
+        if last_update.has_text(paths.name) or _is_probed(paths, balancer):
             first[paths.name] = paths.text
         else:
             new.append(paths)
@@ -95,13 +96,13 @@ def _list_paths(
                 yield Paths(application, key, ports, path)
 
 
-def _is_in_probes(paths: Paths, balancer: str) -> bool:
-    """True if the deployed service has the path, and so do the probes, as up to version 0.4.0."""
+def _is_probed(paths: Paths, balancer: str) -> bool:
+    """True if the deployed service has the path, and the load balancer already requests it."""
     specs = last_update.list_specs(f"{paths.application}_{paths.service}")
     if not any(Service(spec).labels.get(LABEL) == paths.path for spec in specs):
         return False
     probed = last_update.index_probe_paths(balancer).values()
-    return all(f"/ready/{port}{paths.path}" in probed for port in paths.ports)
+    return format_4.probes_path(probed, paths.ports, paths.path)
 
 
 def postpone_udp_probes(

@@ -182,7 +182,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         spec = await _read_output(service.resource, "spec") or {}
         version = versions.make_version(spec, configs, service.planned.secret_parts)
 
-        # A state of format 3 does not have the digests of tags.
+        # A spec has only the tag. The record has its digest if the service's outputs do not.
         known = stored.services.get(name, version).image
         image = known if versions.is_same_image(known, version.image) else version.image
         image = await service.resource.image.future() or image

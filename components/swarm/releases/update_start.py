@@ -9,6 +9,7 @@ import pulumi
 import azure_swarm
 from azure_swarm import compose
 from azure_swarm.components import inputs, last_update
+from azure_swarm.migrations import format_4
 from azure_swarm.releases import origins, record, requests, storage, updates
 
 
@@ -18,10 +19,9 @@ def begin(swarm: str, request: requests.Request) -> updates.Update:
     Warn if the checkout or azure-swarm is older than the last deployment. Raise a
     `ComponentError` if the record's format is unknown.
     """
+    outputs = last_update.find(storage.TYPE, storage.make_name(swarm))
     try:
-        stored = storage.decode(
-            last_update.find(storage.TYPE, storage.make_name(swarm))
-        )
+        stored = storage.decode(format_4.upgrade_record(outputs))
     except storage.FormatError as error:
         raise inputs.ComponentError(str(error)) from error
     _warn_of_downgrade(stored.deployed_with)

@@ -58,7 +58,7 @@ class FullUpdate:
             disk_volumes.label_host(parsed.plan),
             [number for protocol, number in before if protocol == "tcp"],
             entries,
-            last_update.list_held_udp_ports(f"{self._prefix}net", specs, before),
+            last_update.list_held_udp_ports(f"{self._prefix}net"),
             is_restricted=bool(self._network.client_networks),
         )
         planned = readiness.postpone_udp_probes(planned, balancer)

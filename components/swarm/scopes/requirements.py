@@ -13,6 +13,7 @@ from azure_swarm.components.swarm import applications, compose_stack
 from azure_swarm.components.swarm.ports import forwarding, readiness
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import Service, automation, mounts
+from azure_swarm.migrations import format_4
 from azure_swarm.releases import baselines, record, updates, versions
 from azure_swarm.sites import routes
 
@@ -35,15 +36,6 @@ _HOST_SETTINGS = {
     "hosts",
     "registry options",
     "zones",
-}
-# The options that 0.4.0 does not have. They are hashed only if set, so that its hashes stay valid.
-_NEWER_OPTIONS = {
-    "access_logs",
-    "client_networks",
-    "existing_resource_group",
-    "host_identity",
-    "private_load_balancer",
-    "resource_group",
 }
 
 
@@ -75,6 +67,22 @@ def make_baseline(
         tcp_ports=list(ports.tcp_ports),
         udp_ports=ports.udp_ports,
     )
+
+
+def upgrade_baseline(
+    update: updates.Update, settings: Mapping[str, Any]
+) -> updates.Update:
+    """Return an update whose baseline has today's hash of each unchanged argument of `Cluster`."""
+    baseline = update.record.baseline
+    if not baseline:
+        return update
+    hashes = dict(baseline.settings)
+    for name, value in _select_shared(settings).items():
+        if format_4.has_setting(hashes.get(name), value):
+            hashes[name] = _hash(value, {})
+    stored = update.record.copy()
+    stored.baseline = dataclasses.replace(baseline, settings=hashes)
+    return dataclasses.replace(update, record=stored)
 
 
 def list_changed_settings(
@@ -120,8 +128,13 @@ def find_obstacle(
 
 
 def _hash_settings(settings: Mapping[str, Any]) -> dict[str, str]:
+    return {name: _hash(value, {}) for name, value in _select_shared(settings).items()}
+
+
+def _select_shared(settings: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the arguments that shared resources depend on, by their names in messages."""
     return {
-        key.replace("_", " "): _hash(value, {})
+        key.replace("_", " "): value
         for key, value in settings.items()
         if key not in _APPLICATION_SETTINGS
     }
@@ -204,23 +217,14 @@ def _hash(value: Any, outputs: Mapping[str, Any]) -> str:
 
 def _make_plain(value: Any) -> Any:
     """Return a value in a form that JSON supports; None for a Pulumi output or resource."""
-    if dataclasses.is_dataclass(type(value)):
-        fields = {
-            one.name: getattr(value, one.name) for one in dataclasses.fields(value)
-        }
-        # This is a request for one update, which the user removes afterwards.
-        fields.pop("replace_hosts", None)
-        unset = [one.name for one in dataclasses.fields(value) if _is_unset(value, one)]
-        return [
-            [name, item] if name in _NEWER_OPTIONS else item
-            for name, item in fields.items()
-            if name not in unset
-        ]
-    return dict(value) if isinstance(value, Mapping) else None
-
-
-def _is_unset(options: Any, field: dataclasses.Field[Any]) -> bool:
-    """True for a newer option without a value. False is a value if the default is None."""
-    value = getattr(options, field.name)
-    is_empty = value is None if field.default is None else not value
-    return field.name in _NEWER_OPTIONS and is_empty
+    if not dataclasses.is_dataclass(type(value)):
+        return dict(value) if isinstance(value, Mapping) else None
+    options = {}
+    for field in dataclasses.fields(value):
+        item = getattr(value, field.name)
+        # A later version may add an option that is off by default, and keeps the same hash.
+        if item or item != field.default:
+            options[field.name] = item
+    # This is a request for one update, which the user removes afterwards.
+    options.pop("replace_hosts", None)
+    return options

@@ -64,7 +64,7 @@ class ApplicationUpdate(full.FullUpdate):
             notes=(),
             warnings=(),
             held_udp_ports=sorted(
-                last_update.list_held_udp_ports(f"{self._prefix}net", (), ())
+                last_update.list_held_udp_ports(f"{self._prefix}net")
             ),
             is_restricted=bool(self._network.client_networks),
         )

@@ -142,9 +142,7 @@ def make_routes(projects: list[compose.Project], options: SiteOptions) -> sites.
     """
     tolerated: list[str] = []
     for state in last_update.list_states(TYPE):
-        if "names" in state:
-            # Earlier versions did not check access control, so tolerate all their sites.
-            tolerated += state.get("exposed", [*state["names"], ""])
+        tolerated += state.get("exposed", ())
     try:
         routes = sites.make_routes(
             projects,

@@ -68,13 +68,6 @@ class Sites(pulumi.ComponentResource):
         directory = args["site_options"].acme_directory
         if directory == _LETS_ENCRYPT:
             self._warn_of_rate_limit(set(self.routes.names) - _read_known_names())
-        if _has_first_proxies():
-            pulumi.warn(
-                "With this version of azure-swarm, the proxies restart to update Traefik "
-                "with security fixes. "
-                "A cluster with one host has downtime during the restart.",
-                self,
-            )
 
         cluster = args["cluster"]
         on_swarm = cluster.make_options(self, cluster.managers)
@@ -146,12 +139,6 @@ class Sites(pulumi.ComponentResource):
                     f"or set another {wording.spell('acmeDirectory')}.",
                     self,
                 )
-
-
-def _has_first_proxies() -> bool:
-    """True if the proxies were deployed by an azure-swarm release that predates traefikVersion."""
-    states = last_update.list_states(built_in.TYPE)
-    return any("names" in state and "acmeDirectory" not in state for state in states)
 
 
 def _read_known_names() -> set[str]:

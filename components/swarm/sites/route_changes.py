@@ -174,11 +174,6 @@ def list_leaving(name: str, routes: sites.Routes) -> set[str]:
     return used.difference(routes.services)
 
 
-def index_recorded_ports(name: str) -> dict[str, str]:
-    """Return each service's backend ports in the previous state of a `Sites` component."""
-    return routing.index_ports(_read_recorded(name))
-
-
 def _read_recorded(name: str) -> str:
     """Return the routes of a `Sites` component in the previous state."""
     config = last_update.find(sdk.Config.token, f"{name}_sites")

@@ -14,7 +14,7 @@ import pulumi
 from azure_swarm import compose, plugins
 from azure_swarm.components import last_update
 from azure_swarm.compose import build_reads, dockerfiles
-from azure_swarm.engine_api import Service, databases, mounts
+from azure_swarm.engine_api import databases, mounts
 
 OUTPUT = "imageVolumes"
 """The output of a `ComposeStack` that stores the result of `make_record`."""
@@ -50,21 +50,8 @@ def read(model: compose.StackSpec, access: Access) -> None:
     result.workdirs.update(_recall(images, _read_record("workdirs")))
     result.health_checks.update(_recall(images, _read_record("healthChecks")))
     unknown = images if access.pull else images - found.keys()
-    # Version 0.3.0 recorded no working directories, which a build with volumes needs.
-    incomplete = {
-        stage.base
-        for stage in stages.values()
-        if stage.base in found and stage.base not in result.workdirs
-        if (stage.volumes or found[stage.base]) and (stage.copies or stage.artifacts)
-    }
-    # Version 0.4.0 recorded no health checks, which a compose file's check or a database inherits.
-    incomplete |= {
-        stage.base
-        for key, stage in stages.items()
-        if stage.base in found and stage.base not in result.health_checks
-        if not stage.health_check and _needs_timings(model.services[key])
-    }
-    # The base of any stage may have `ONBUILD` instructions, which version 0.4.0 did not record.
+    incomplete = images - (result.workdirs.keys() & result.health_checks.keys())
+    # The base of any stage may have `ONBUILD` instructions.
     bases = {
         base
         for build in model.builds.values()
@@ -88,10 +75,6 @@ def read(model: compose.StackSpec, access: Access) -> None:
         result.by_service[key] = sorted({*stage.volumes, *inherited})
         if not stage.is_complete or (stage.base and stage.base not in found):
             result.unchecked.append(key)
-
-
-def _needs_timings(spec: Mapping[str, Any]) -> bool:
-    return bool(Service(spec).health_check) or databases.is_database(spec)
 
 
 def _recall(images: set[str], recorded: Mapping[str, Any]) -> dict[str, Any]:

@@ -7,6 +7,7 @@ import yaml
 
 from azure_swarm import boot
 from azure_swarm.boot import host_config, host_config_file
+from azure_swarm.migrations import format_2
 from tests.doubles import host_keys
 
 _UPGRADED = boot.Software(unattended_upgrades=True)
@@ -72,13 +73,17 @@ def test_the_generation_of_a_host_depends_on_everything_except_the_keys():
     assert document == boot.container_host_facts("azureuser")
 
 
+def _make_sealed_facts(user, wanted):
+    return format_2.seal_jump_host(boot.jump_host_facts(user, wanted), user)
+
+
 @pytest.mark.parametrize(
     ("make_facts", "wanted", "name"),
     [
         (boot.jump_host_facts, boot.Software(), "jump-6dbd8f"),
         (boot.jump_host_facts, _UPGRADED, "jump-b2496c"),
-        (boot.sealed_jump_host_facts, boot.Software(), "jump-bae360"),
-        (boot.sealed_jump_host_facts, _UPGRADED, "jump-f15a4c"),
+        (_make_sealed_facts, boot.Software(), "jump-bae360"),
+        (_make_sealed_facts, _UPGRADED, "jump-f15a4c"),
     ],
 )
 def test_the_generation_of_a_jump_host_is_the_released_one(make_facts, wanted, name):

@@ -4,6 +4,7 @@ import pytest
 
 from azure_swarm import compose
 from azure_swarm.engine_api import Service
+from azure_swarm.migrations import format_4
 
 
 @pytest.fixture
@@ -13,9 +14,12 @@ def convert(tmp_path):
         file.write_text(f"services:\n  web: {{image: web, {keys}}}\n{rest}")
         project = compose.load([file], "st", environment=environment)
         specs = after.services.values() if after else ()
-        compose.attach_local_files(
-            project, lambda name: [spec for spec in specs if spec["Name"] == name]
-        )
+
+        def list_deployed(name):
+            return [spec for spec in specs if spec["Name"] == name]
+
+        format_4.keep_bind_mounts(project, list_deployed)
+        compose.attach_local_files(project, list_deployed)
         return compose.convert(project)
 
     return convert

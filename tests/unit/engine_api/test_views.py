@@ -30,7 +30,7 @@ KNOW_THE_TEMPLATE = {
     "azure_swarm/providers/swarm/types/service.py": "names paths in Pulumi's diff",
     "azure_swarm/policy/services.py": "names paths, as for every other resource",
     "azure_swarm/releases/versions.py": "groups the paths of a spec into parts",
-    "components/swarm/variables/missing_files.py": "names the paths of running values",
+    "azure_swarm/migrations/format_3.py": "names the paths of running values",
 }
 
 

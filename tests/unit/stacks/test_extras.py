@@ -2,12 +2,8 @@
 
 import base64
 import datetime
-from unittest import mock
-
-import pytest
 
 from azure_swarm import arm, testing
-from azure_swarm.stacks import monitoring_stack
 from tests.unit.stacks import environments, team
 
 _BUDGET = "azure-native:consumption:Budget"
@@ -126,22 +122,6 @@ def test_who_gets_alerts_is_a_secret_of_the_stack():
     )
 
     assert base64.b64decode(secret.inputs["data"]).decode() == config
-
-
-@pytest.mark.parametrize(
-    ("labels", "warnings"), [({}, 1), ({"monitoring-revision": "2"}, 0)]
-)
-def test_an_upgrade_says_once_why_the_monitoring_restarts(
-    monkeypatch, labels, warnings
-):
-    deployed = {"monitoring_prometheus": [{"Labels": labels}]}
-    previous = mock.Mock(list_specs=deployed.get, find=lambda *_: {})
-    monkeypatch.setattr(monitoring_stack, "last_update", previous)
-
-    with mock.patch("pulumi.warn") as warn:
-        _deploy(monitoring=True)
-
-    assert str(warn.mock_calls).count("Prometheus loses its history") == warnings
 
 
 def _list_rules(deployment):

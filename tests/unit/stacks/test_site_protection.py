@@ -7,7 +7,8 @@ import pulumi
 import pytest
 import yaml
 
-from azure_swarm.components import inputs, last_update
+from azure_swarm import previous_state
+from azure_swarm.components import inputs
 from tests.unit.sites import cases
 from tests.unit.stacks import environments
 
@@ -40,8 +41,8 @@ def deploy(tmp_path, monkeypatch):
     monkeypatch.setattr(pulumi, "info", lambda text, *_: shown.append(text))
 
     def run(last, **changes):
-        state = [("azure-swarm:components:Sites", last)]
-        monkeypatch.setattr(last_update, "read_resources", lambda: state)
+        state = {"::sites": {"type": "azure-swarm:components:Sites", "outputs": last}}
+        monkeypatch.setattr(previous_state, "read_by_urn", lambda: state)
         applications = [f"app={file}"]
         environments.deploy_changed(
             "dev", sites=True, applications=applications, **changes

@@ -115,21 +115,6 @@ def test_more_new_names_than_lets_encrypt_certifies_are_a_warning(
 
 
 @pytest.mark.parametrize(
-    ("known", "count"),
-    [({"names": []}, 1), ({"names": [], "acmeDirectory": LETS_ENCRYPT}, 0)],
-)
-def test_the_preview_says_why_an_upgrade_restarts_the_proxies(
-    tmp_path, monkeypatch, warnings, known, count
-):
-    state = [("azure-swarm:components:Sites", known)]
-    monkeypatch.setattr(last_update, "read_resources", lambda: state)
-
-    deploy(tmp_path)
-
-    assert sum("the proxies restart" in text for text in warnings) == count
-
-
-@pytest.mark.parametrize(
     ("key", "value", "expected"),
     [
         ("sitesTimeoutSeconds", -1, "must be a whole number from 0 to 86400"),

@@ -107,7 +107,7 @@ class ResourceManager:
         """Poll the Azure-AsyncOperation URL and return True once the operation succeeds.
 
         Only this URL reports why an operation failed. Return False if reading it is forbidden, as
-        with the role that an older release created.
+        with a narrow custom role.
         """
         address = headers[_OPERATION]
         while True:

@@ -86,7 +86,7 @@ async def send(hosts: Hosts, host: str, request: Sequence[str]) -> list[str]:
     lines = answer.splitlines()
     if lines[-1:] != [ssh_keys.END]:
         raise kit.ResourceError(
-            f"Host '{host}' was created by an earlier version of azure-swarm, "
-            "and cannot change its SSH keys. Run 'up --keep-images' to replace it."
+            f"Host '{host}' cannot change its SSH keys in place. "
+            "Run 'up --keep-images' to replace it."
         )
     return lines[:-1]

@@ -22,9 +22,8 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 _READY_SECONDS = 900
 _LOGIN_SECONDS = 20
 _FINISHED = ("done", "disabled")
-# Hosts of earlier releases do not have our script, and an existing machine may not have
-# cloud-init. The exit status is ignored, because cloud-init 23 and newer exit with 2 even
-# for a warning.
+# An existing machine may have neither our script nor cloud-init. The exit status is ignored,
+# because cloud-init 23 and newer exit with 2 even for a warning.
 CLOUD_INIT = (
     f"[ ! -x {first_boot.SCRIPT} ] || exec {first_boot.STATUS}; "
     "command -v cloud-init >/dev/null || exit 0; "
@@ -123,7 +122,7 @@ class HostReady(kit.ResourceType):
     ) -> dict[str, kit.Change]:
         """Report a change if the SSH route (`access`) is new and no host responds through it.
 
-        The route also counts as new if an older program did not record it in the state.
+        The route also counts as new if the state does not have it.
         """
         access = inputs.get("access")
         if access in (None, state.get("access")) or kit.contains_unknown(access):

@@ -4,7 +4,7 @@ azure-native updates a VM with a PUT of all its inputs. That restarts a VM that 
 resized, and does not remove an identity, because Microsoft.Compute keeps whatever a request omits
 (https://learn.microsoft.com/previous-versions/azure/virtual-machines/put-calls-create-or-update).
 This type sends a PATCH without `properties`, which by the same rule changes neither the size nor
-the data disks. Azure's tags API would need a permission that the roles of older releases lack.
+the data disks. Azure's tags API would need a permission that the operator's role may not have.
 """
 
 from azure_swarm import wording

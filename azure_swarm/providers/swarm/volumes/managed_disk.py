@@ -2,7 +2,7 @@
 
 azure-native cannot attach a disk separately, because it treats a VM and its disks as one
 resource. We avoid Azure's `attachDetachDataDisks` operation, because it needs a permission
-that is missing from the roles of older releases.
+that the operator's role may not have.
 """
 
 import asyncio

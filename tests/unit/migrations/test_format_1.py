@@ -2,7 +2,7 @@
 
 import pytest
 
-from azure_swarm.sandbox import passphrase
+from azure_swarm.migrations import format_1
 
 pytestmark = pytest.mark.slow
 
@@ -27,7 +27,7 @@ def test_a_sandbox_keeps_the_passphrase_that_fits_its_secrets(
     )
     (tmp_path / "passphrase").write_text(f"{own}\n")
 
-    passphrase.choose(tmp_path, users)
+    format_1.recover_passphrase(tmp_path, users)
 
     assert (tmp_path / "passphrase").read_text() == f"{kept}\n"
     assert (tmp_path / "passphrase-fits").exists() is (kept == "for-azure")
@@ -36,6 +36,6 @@ def test_a_sandbox_keeps_the_passphrase_that_fits_its_secrets(
 def test_a_sandbox_without_secrets_keeps_its_own(tmp_path):
     (tmp_path / "passphrase").write_text("random\n")
 
-    passphrase.choose(tmp_path, "for-azure")
+    format_1.recover_passphrase(tmp_path, "for-azure")
 
     assert (tmp_path / "passphrase").read_text() == "random\n"
