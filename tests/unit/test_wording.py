@@ -107,7 +107,7 @@ def test_an_input_has_the_spelling_of_its_language(folder, runtime, name, value)
         manual.read_page("azure_swarm/scaffold/templates/__main__.py.template"),
         manual.read_page("examples/managed-database/__main__.py"),
     ],
-    ids=["init", "extended", "fork"],
+    ids=["init", "extended"],
 )
 def test_the_standard_program_has_settings(folder, source):
     write_project(folder, "python", source)
