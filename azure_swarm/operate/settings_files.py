@@ -8,6 +8,7 @@ by the `applications` setting in their Pulumi.yaml.
 
 import dataclasses
 import difflib
+import functools
 import ipaddress
 import json
 import os
@@ -62,8 +63,14 @@ def find_prices(folder: pathlib.Path | None = None) -> pathlib.Path:
 
 def read_prices(folder: pathlib.Path | None = None) -> dict[str, Any]:
     """Read the bundled price list, overriding any section that the project's own list defines."""
-    ours = _read_map(find_prices(), "prices", pulumi_files.read)
-    return ours | _read_map(find_prices(folder), "prices", pulumi_files.read)
+    file = find_prices(folder)
+    own = {} if file == find_prices() else _read_map(file, "prices", pulumi_files.read)
+    return _read_bundled_prices() | own
+
+
+@functools.cache
+def _read_bundled_prices() -> dict[str, Any]:
+    return _read_map(find_prices(), "prices", pulumi_files.read)
 
 
 def runs_our_program(folder: pathlib.Path) -> bool:
