@@ -4,7 +4,9 @@ The laws of tests/simulation/data hold after each `up`.
 """
 
 import contextlib
+import copy
 import dataclasses
+import functools
 
 import pytest
 
@@ -22,10 +24,18 @@ _WORKER = "node.role == worker"
 _ALLOWED = ("shop_data",)
 
 
+@functools.cache
+def _deploy(plan):
+    """Return an environment for stories to copy, and the time at which it was ready."""
+    virtual_time.set_time(scenarios.START)
+    return environment.deploy(plan), virtual_time.get_time()
+
+
 class Story:
     def __init__(self, db=_DB, web=_WEB, **hosts):
-        virtual_time.set_time(scenarios.START)
-        self.stage = environment.deploy(Plan(db, web, **hosts))
+        deployed, time = _deploy(Plan(db, web, **hosts))
+        virtual_time.set_time(time)
+        self.stage = copy.deepcopy(deployed)
         self.world = self.stage.world
         self.volumes = self.world.volumes
 

@@ -4,7 +4,7 @@ import re
 import shlex
 
 from azure_swarm.engine_api import Service
-from tests.team import notes
+from tests.team import notes, starting_points
 from tests.team.lab import FAST, WEB
 
 STACKS = ("test", "prod")
@@ -26,6 +26,7 @@ MIGRATED = {
 SCHEMA = {"sql/V1.sql": "CREATE TABLE notes (body text);"}
 
 
+@starting_points.shared
 def start(lab, services, files=None, **settings):
     """Return Ada's checkout after the first promotion. Both stacks have the secret API_KEY."""
     ada = lab.start(services, files, stacks=STACKS, volumes=notes.VOLUMES)

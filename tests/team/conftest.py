@@ -31,7 +31,12 @@ def lab(tmp_path):
 
 
 @pytest.fixture
-def fast_lab(tmp_path):
+def fast_lab(tmp_path, tmp_path_factory):
     """A lab with the same interface, on a model of Pulumi. Use it for variations."""
-    with FastLab(tmp_path) as opened:
-        yield opened
+    # See starting_points.py.
+    folder = tmp_path_factory.getbasetemp() / "fast-lab"
+    try:
+        with FastLab(folder) as opened:
+            yield opened
+    finally:
+        folder.rename(tmp_path / folder.name)

@@ -4,6 +4,7 @@ import contextlib
 import re
 import shlex
 
+from tests.team import starting_points
 from tests.team.lab import FAST
 
 UP = "up --yes"
@@ -25,9 +26,10 @@ class Story:
         self.lab = lab
         self.declared = declared or {}
         self.services = {}
-        self.ada = lab.start({"db": service()})
-        self.ada.set("dev", **settings or {})
-        self.first = self.up(**services)
+        start = starting_points.shared(self._start)
+        self.first, self.ada, self.services = start(
+            lab, settings or {}, self.declared, services
+        )
 
     @property
     def volumes(self):
@@ -75,6 +77,12 @@ class Story:
         assert rows
         yield
         assert self.read(path, name)[: len(rows)] == rows
+
+    def _start(self, lab, settings, declared, services):
+        self.declared = declared
+        self.ada = lab.start({"db": service()})
+        self.ada.set("dev", **settings)
+        return self.up(**services), self.ada, self.services
 
     def _observe(self):
         specs = self.lab.specs()

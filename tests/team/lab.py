@@ -84,7 +84,7 @@ class Lab(contextlib.ExitStack):
         self.registries = images.Registries()
         self.tags = self.registries.tags
         """`tags["mysql:9"] = "second"` moves a public tag."""
-        self.fails = lambda container: "broken" in self.describe(container["Image"])
+        self.fails = self.is_broken
         """Decides by its ContainerSpec whether a container fails when it starts."""
         self.image_volumes = {}
         """The VOLUME paths of pulled images, such as `mysql:9`."""
@@ -94,6 +94,10 @@ class Lab(contextlib.ExitStack):
         """The images that only the hosts can read."""
         self.active = None
         """The checkout whose command is running."""
+        self.migrations = []
+        """The version of every migration that has started, in any stack."""
+        self.patches = []
+        """The patches with which the lab replaces the outside world."""
         self._machines_by_ca = {}
 
         for name in ("state", "bin"):
@@ -159,6 +163,10 @@ class Lab(contextlib.ExitStack):
         """Return an image's version, such as `v1` or `mysql:9=first`."""
         return self.registries.versions.get(image.partition("@")[2], image)
 
+    def is_broken(self, container):
+        """True if a ContainerSpec has an image whose version says "broken"."""
+        return "broken" in self.describe(container["Image"])
+
     def specs(self, stack="dev"):
         """Return the ServiceSpecs in the swarm by full name, such as `notes_web`."""
         machines = self.machines.get(stack)
@@ -199,8 +207,9 @@ class Lab(contextlib.ExitStack):
     def _records(self):
         return self._home.folder / "resources.json"
 
-    def _patch(self, owner, name, double):
-        self.enter_context(mock.patch.object(owner, name, double))
+    def _patch(self, owner, name, double=mock.DEFAULT, **options):
+        self.patches.append(mock.patch.object(owner, name, double, **options))
+        self.enter_context(self.patches[-1])
 
     def _start_pulumi(self):
         """Serve the providers to the real engine."""
@@ -243,9 +252,7 @@ class Lab(contextlib.ExitStack):
         self._patch(setup, "make_environment", lambda given, _folder: dict(given))
         self._patch(inspection, "find_connection_error", find_nothing)
         # This picks a matching mock, because the method is asynchronous in released versions.
-        self.enter_context(
-            mock.patch.object(clouds.Azure, "list_stopped", return_value=[])
-        )
+        self._patch(clouds.Azure, "list_stopped", return_value=[])
         self._patch(operator_role, "find_advice", lambda _stack: "")
         self._patch(admission, "_wait_for_effect", find_nothing)
         self._patch(site_probes, "take_survey", mock.AsyncMock(return_value=None))
@@ -308,6 +315,8 @@ class Lab(contextlib.ExitStack):
 
     def _start_task(self, task, fault):
         container = task["Spec"]["ContainerSpec"]
+        if "_migrat" in task["Name"]:
+            self.migrations.append(self.describe(container["Image"]))
         if fault != "offline" and (
             self.fails(container) or not self._start_database(task)
         ):

@@ -1,6 +1,6 @@
 """Applications with a migration job, and updates of them that do not finish."""
 
-from tests.team import one_source, test_jobs
+from tests.team import one_source, starting_points, test_jobs
 from tests.team.data_story import UP, service
 from tests.team.lab import WEB
 from tests.team.model import kills
@@ -9,6 +9,7 @@ PULLED = {"image": "flyway:10", "command": ["migrate"]}
 WARNING = "Job 'notes_migrate' gets zero replicas"
 
 
+@starting_points.shared
 def release(lab, **services):
     """Release v1 of an application whose migration waits for its database."""
     team = one_source.Team(lab, db=service("/data", command=["db"]), **services)

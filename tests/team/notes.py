@@ -3,6 +3,7 @@
 import base64
 
 from azure_swarm.engine_api import Service
+from tests.team import starting_points
 from tests.team.lab import FAST, WEB
 
 API = {**WEB, "build": "api"}
@@ -18,6 +19,16 @@ def make_context(folder, version="v1"):
         f"{folder}/Dockerfile": "FROM scratch\nCOPY . /\n",
         f"{folder}/version": version,
     }
+
+
+@starting_points.shared
+def deploy(lab, services, volumes, **settings):
+    """Return Ada's checkout after she has committed the settings of `dev` and deployed it."""
+    ada = lab.start(services, volumes=volumes)
+    ada.set("dev", **settings)
+    ada.commit()
+    ada.must("up --yes")
+    return ada
 
 
 def release(checkout, *versions, stack="dev"):

@@ -4,6 +4,7 @@ import re
 from unittest import mock
 
 from tests.doubles import memory_tasks
+from tests.team import starting_points
 from tests.team.lab import FAST
 
 PROMOTE = "promote --from test -s prod --yes"
@@ -25,7 +26,7 @@ class Team:
         """The compose file's other top-level sections, which the next `edit` writes."""
         files = {"Dockerfile": "FROM scratch\nCOPY . /\n", "version": "v1"}
         self.ada = lab.start(self.services, files, stacks=stacks)
-        self.migrations = watch_migrations(lab)
+        self.migrations = lab.migrations
 
     def edit(self, name, **keys):
         """Add a service, or change its keys, and commit the compose file."""
@@ -71,6 +72,24 @@ class Team:
         text = " ".join(quoted.split())
         *_, advice = re.findall(rf"'azure-swarm ({command}[^']*)'", text)
         return self.ada.must(f"{advice} --yes", cloud=None)
+
+
+@starting_points.shared
+def start_released(lab, *versions):
+    """Return a team that has released these versions."""
+    *earlier, last = versions
+    team = start_released(lab, *earlier) if earlier else Team(lab)
+    team.release(last)
+    return team
+
+
+@starting_points.shared
+def start_promoted(lab, *versions):
+    """Return a team that has promoted these versions."""
+    *earlier, last = versions
+    team = start_promoted(lab, *earlier) if earlier else Team(lab, STACKS)
+    team.promote(last)
+    return team
 
 
 def watch_migrations(lab):

@@ -52,8 +52,7 @@ def test_a_repair_does_not_deploy_the_files_of_an_update_that_changed_no_server(
 
 
 def test_a_new_swarm_does_not_release_the_code_that_an_update_left_out(fast_lab, hosts):
-    team = one_source.Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     released = team.ada.git("rev-parse", "HEAD")
     team.edit("web", environment={"DB_HOST": "moved"})
     team.commit("unreleased")
@@ -296,8 +295,7 @@ def test_a_volume_that_was_renamed_after_the_backup_is_restored(fast_lab, hosts)
 
 
 def test_an_old_export_does_not_undo_a_promotion(fast_lab):
-    team = one_source.Team(fast_lab, one_source.STACKS)
-    team.promote("v1")
+    team = one_source.start_promoted(fast_lab, "v1")
     export = team.ada.pulumi("stack export -s prod").text
     team.promote("v2")
     assert "The state ends" not in team.ada.must("refresh -s prod --yes").text
@@ -330,8 +328,7 @@ def test_a_new_swarm_keeps_the_database_image_of_an_unrecorded_update(fast_lab, 
 
 @pytest.mark.long
 def test_a_new_swarm_does_not_get_the_command_that_made_a_service_fail(fast_lab, hosts):
-    team = one_source.Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.edit("web", command=["typo"])
     team.commit("v2")
     fast_lab.fails = lambda container: container.get("Args") == ["typo"]
@@ -345,8 +342,7 @@ def test_a_new_swarm_does_not_get_the_command_that_made_a_service_fail(fast_lab,
 
 
 def test_a_new_swarm_is_not_a_release(fast_lab, hosts):
-    team = one_source.Team(fast_lab)
-    team.release("v1", "v2")
+    team = one_source.start_released(fast_lab, "v1", "v2")
 
     _lose_swarm(hosts(), team.ada).finish()
 

@@ -4,13 +4,14 @@ from unittest import mock
 
 import pytest
 
-from tests.team import notes
+from tests.team import notes, one_source, starting_points
 from tests.team.lab import WEB
 from tests.team.model import cli
 from tests.team.one_source import PROMOTE, STACKS, Team
 
 
 @pytest.fixture
+@starting_points.shared
 def ada(fast_lab):
     """Prod runs v1. Test runs v2, which adds a migration."""
     checkout = fast_lab.start({"web": WEB}, stacks=STACKS)
@@ -121,8 +122,7 @@ def test_the_advice_after_a_failed_promotion_leads_to_one_release(request, engin
 
 @pytest.mark.long
 def test_up_does_not_start_the_new_service_of_a_failed_promotion(fast_lab):
-    team = Team(fast_lab, STACKS)
-    team.promote("v1")
+    team = one_source.start_promoted(fast_lab, "v1")
     team.edit("mailer", **team.services["web"])
     team.release("v2", stack="test")
     team.fail_migration("v2")

@@ -7,7 +7,7 @@ import pytest
 
 from azure_swarm.engine_api import Service
 from azure_swarm.releases import deployed_files, outcomes
-from tests.team import ahead, notes
+from tests.team import ahead, notes, starting_points
 from tests.team.ahead import DATABASE, KEEP, KEYED, PROMOTE, UP, WORKER
 from tests.team.lab import WEB
 from tests.team.model import kills
@@ -451,6 +451,7 @@ def test_a_release_that_changed_no_service_leaves_the_files(fast_lab):
     assert read_worker_command(fast_lab) == ["work"]
 
 
+@starting_points.shared
 def approve_older_release(lab, **settings):
     """Release 2 is approved, and release 3 has another migration."""
     ada = ahead.start(lab, ahead.MIGRATED, ahead.SCHEMA, **settings)

@@ -9,12 +9,13 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import failed_runs
 from azure_swarm.releases import origins, record, versions
 from tests import variations
-from tests.team import notes, one_source, released_version
+from tests.team import notes, one_source, released_version, starting_points
 from tests.team.lab import FAST
 from tests.team.one_source import PROMOTE, STACKS, Team
 from tests.upgrade import team as recorded_team
 
 
+@starting_points.shared
 def roll_back(lab, **changes):
     team = Team(lab, **changes)
     team.release("v1", "v2")
@@ -86,8 +87,7 @@ def test_what_the_rejected_release_added_is_held_here_and_in_prod(fast_lab):
 def test_the_successor_of_an_added_job_does_not_run_the_rejected_code(
     fast_lab, successor, is_job
 ):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.edit("migrate_more", build=".", command=["backfill"])
     done = {"condition": "service_completed_successfully"}
     team.edit("worker", depends_on={"migrate_more": done})
@@ -207,8 +207,7 @@ def test_kept_images_do_not_run_the_older_migration_after_a_rollback_ends(
 
 @pytest.mark.long
 def test_a_rolled_back_variable_does_not_return_with_a_promotion(fast_lab):
-    team = Team(fast_lab, STACKS)
-    team.promote("v1")
+    team = one_source.start_promoted(fast_lab, "v1")
     team.edit("web", environment={"MODE": "typo"})
     team.release("v1", stack="test")
     team.ada.must("rollback -s test --yes")
@@ -225,8 +224,7 @@ def test_a_rolled_back_variable_does_not_return_with_a_promotion(fast_lab):
 @pytest.mark.long
 @pytest.mark.parametrize("protection", ["earlier checkout", "rollback in prod"])
 def test_a_variable_that_cannot_return_does_not_block_a_promotion(fast_lab, protection):
-    team = Team(fast_lab, STACKS)
-    team.promote("v1")
+    team = one_source.start_promoted(fast_lab, "v1")
     bob = team.ada.clone("bob")
     team.edit("web", environment={"MODE": "typo"})
     team.promote("v1")
@@ -298,8 +296,7 @@ def test_the_rollback_of_a_rebuild_does_not_reject_a_fixed_value(fast_lab, is_re
 
 
 def test_a_fixed_variable_of_one_service_ends_the_rollback_of_its_source(fast_lab):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.edit("web", environment={"MODE": "typo"})
     team.release("v2")
     team.ada.must("rollback --yes")
@@ -342,8 +339,7 @@ def test_edits_after_the_rollback_of_a_failed_update_are_no_fix(fast_lab, comman
 
 @pytest.mark.parametrize("second", variations.sample(["v2", "v3"], 2))
 def test_two_failed_updates_both_stay_rolled_back(fast_lab, second):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.edit("web", environment={"MODE": "first"})
     _roll_back_a_failed_update(team, None)
     team.edit("web", environment={"MODE": "second"})
@@ -359,8 +355,7 @@ def test_two_failed_updates_both_stay_rolled_back(fast_lab, second):
 
 
 def test_one_rollback_rejects_every_attempt_of_a_failed_update(fast_lab):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.fail_migration("v2")
     team.commit("v2")
     assert team.ada.run("up --yes").code == 1
@@ -375,8 +370,7 @@ def test_one_rollback_rejects_every_attempt_of_a_failed_update(fast_lab):
 
 @pytest.mark.long
 def test_an_earlier_rollback_does_not_hide_the_values_of_a_failed_update(fast_lab):
-    team = Team(fast_lab)
-    team.release("v1", "v2")
+    team = one_source.start_released(fast_lab, "v1", "v2")
     team.ada.must("rollback --yes")
     _roll_back_a_failed_update(team, None, "v3")
     team.edit("web", environment={"LEVEL": "debug"})
@@ -388,8 +382,7 @@ def test_an_earlier_rollback_does_not_hide_the_values_of_a_failed_update(fast_la
 
 
 def test_a_fixed_variable_ends_the_rollback_of_a_failed_update(fast_lab):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.edit("web", environment={"MODE": "typo"})
     _roll_back_a_failed_update(team, None)
     team.edit("web", environment={"MODE": "right"})
@@ -480,8 +473,7 @@ def test_a_rollback_in_test_keeps_its_migration_from_prod(fast_lab):
     [("v2", True), pytest.param("v1", False, marks=pytest.mark.long)],
 )
 def test_a_reverted_variable_does_not_bring_back_promoted_code(fast_lab, code, is_held):
-    team = Team(fast_lab, STACKS)
-    team.promote("v1")
+    team = one_source.start_promoted(fast_lab, "v1")
     team.edit("web", environment={"FEATURE": "on"})
     team.promote(code)
     team.ada.must("rollback -s prod --yes")
@@ -498,8 +490,7 @@ def test_a_reverted_variable_does_not_bring_back_promoted_code(fast_lab, code, i
 
 
 def test_a_compose_edit_does_not_end_a_rollback_in_prod(fast_lab):
-    team = Team(fast_lab, STACKS)
-    team.promote("v1", "v2")
+    team = one_source.start_promoted(fast_lab, "v1", "v2")
     team.ada.must("rollback -s prod --yes")
     team.edit("web", deploy=FAST | {"replicas": 2})
 

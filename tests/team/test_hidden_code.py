@@ -5,7 +5,7 @@ import pytest
 from azure_swarm.components.swarm.volumes import hidden_code
 from azure_swarm.engine_api import homes
 from azure_swarm.providers.swarm.transport import image_configs
-from tests.team import outages, released_version
+from tests.team import outages, released_version, starting_points
 from tests.team.data_story import UP, service
 from tests.team.lab import WEB
 
@@ -28,6 +28,7 @@ def _create(lab, dockerfile=_HIDING, stacks=("dev",)):
     return ada
 
 
+@starting_points.shared
 def _deploy(lab, dockerfile=_HIDING):
     ada = _create(lab, dockerfile)
     ada.must(UP)

@@ -8,7 +8,7 @@ import pytest
 from azure_swarm.operate.health import inspection
 from azure_swarm.providers.swarm.services import convergence
 from tests.doubles import memory_tasks
-from tests.team import images
+from tests.team import images, one_source
 from tests.team.lab import FAST, WEB
 from tests.team.model import kills
 from tests.team.one_source import Team
@@ -74,8 +74,7 @@ def end_migration_when_awaited(team):
     ("command", "web"), [("up --yes", "v2"), long(KEEP_IMAGES, "v1")]
 )
 def test_an_update_waits_for_the_migration_of_a_killed_update(fast_lab, command, web):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.commit("v2")
     kill_migration(team)
     refused = team.ada.run("up --yes")
@@ -94,8 +93,7 @@ def test_an_update_waits_for_the_migration_of_a_killed_update(fast_lab, command,
 
 @pytest.mark.long
 def test_plain_pulumi_waits_for_the_migration_after_a_refresh(fast_lab):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.commit("v2")
     kill_migration(team)
     team.ada.pulumi(CANCEL)
@@ -110,8 +108,7 @@ def test_plain_pulumi_waits_for_the_migration_after_a_refresh(fast_lab):
 
 @pytest.mark.long
 def test_a_rollback_undoes_only_the_killed_update_and_does_not_wait(fast_lab):
-    team = Team(fast_lab)
-    team.release("v1", "v2")
+    team = one_source.start_released(fast_lab, "v1", "v2")
     team.commit("v3")
     kill_migration(team)
     team.ada.pulumi(CANCEL)
@@ -145,8 +142,7 @@ def test_plain_pulumi_keeps_the_images_of_a_killed_promotion(fast_lab):
 def test_a_held_job_finishes_its_first_attempt_before_it_is_suspended(
     fast_lab, outcome
 ):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.commit("v2")
     kill_migration(team)
     team.ada.pulumi(CANCEL)
@@ -176,8 +172,7 @@ def test_a_held_job_finishes_its_first_attempt_before_it_is_suspended(
 def test_keeping_images_runs_no_version_of_a_failed_job_until_the_next_release(
     fast_lab,
 ):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.commit("v2")
     kill_migration(team)
     team.ada.pulumi(CANCEL)
@@ -197,8 +192,7 @@ def test_keeping_images_runs_no_version_of_a_failed_job_until_the_next_release(
 
 @pytest.mark.long
 def test_keeping_images_does_not_rerun_a_job_after_another_service_failed(fast_lab):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     fast_lab.fails = lambda container: (
         "Args" not in container and fast_lab.describe(container["Image"]) == "v2"
     )
@@ -311,8 +305,7 @@ def test_a_new_service_keeps_the_image_of_the_build_that_it_shares(fast_lab):
 
 
 def test_keeping_images_does_not_undo_an_interrupted_rollback(fast_lab):
-    team = Team(fast_lab)
-    team.release("v1", "v2")
+    team = one_source.start_released(fast_lab, "v1", "v2")
     with kills.Kill(lambda: fast_lab.running()["web"] == "v1"):
         team.ada.run("rollback --yes")
 
@@ -323,8 +316,7 @@ def test_keeping_images_does_not_undo_an_interrupted_rollback(fast_lab):
 
 
 def test_a_new_job_with_a_pulled_image_stays_suspended(fast_lab):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.edit(
         "migrate2", image="broken:1", deploy={"mode": "replicated-job"}, restart="no"
     )
@@ -368,8 +360,7 @@ def test_a_server_that_never_restarts_is_not_suspended(fast_lab):
 
 
 def test_a_new_pulled_service_does_not_start_without_its_failed_job(fast_lab):
-    team = Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.edit("mailer", image="app:2", depends_on=["migrate"], deploy=FAST)
     team.fail_migration("v2")
     team.commit("v2")

@@ -175,8 +175,7 @@ def test_a_repeated_repair_accepts_equal_values_with_a_secret(fast_lab):
 
 
 def test_the_advice_after_a_failed_promotion_names_its_release(fast_lab):
-    team = one_source.Team(fast_lab, stacks=one_source.STACKS)
-    team.promote("v1")
+    team = one_source.start_promoted(fast_lab, "v1")
     team.release("v2", stack="test")
     team.fail_migration("v2")
     assert team.ada.run(one_source.PROMOTE).code
@@ -191,8 +190,7 @@ def test_the_advice_after_a_failed_promotion_names_its_release(fast_lab):
 
 
 def test_the_advice_after_a_failed_build_does_not_promote_an_older_release(fast_lab):
-    team = one_source.Team(fast_lab, stacks=one_source.STACKS)
-    team.promote("v1")
+    team = one_source.start_promoted(fast_lab, "v1")
     team.commit("v2")
     team.fail_migration("v2")
     assert team.ada.run(_BUILD).code
@@ -207,8 +205,7 @@ def test_the_advice_after_a_failed_build_does_not_promote_an_older_release(fast_
 
 
 def test_the_advice_after_a_killed_build_does_not_deploy_the_older_release(fast_lab):
-    team = one_source.Team(fast_lab, stacks=one_source.STACKS)
-    team.promote("v1")
+    team = one_source.start_promoted(fast_lab, "v1")
     team.commit("v2")
     team.migrations.clear()
     with kills.Kill(lambda: fast_lab.running("prod")["web"] == "v2") as kill:
@@ -222,8 +219,7 @@ def test_the_advice_after_a_killed_build_does_not_deploy_the_older_release(fast_
 
 
 def test_a_declined_or_refused_build_leaves_the_promotion_complete(fast_lab):
-    team = one_source.Team(fast_lab, stacks=one_source.STACKS)
-    team.promote("v1")
+    team = one_source.start_promoted(fast_lab, "v1")
     team.commit("v2")
     assert team.ada.run("up --build -s prod", answer="no").code
     team.edit("worker", depends_on=["typo"])
@@ -235,8 +231,7 @@ def test_a_declined_or_refused_build_leaves_the_promotion_complete(fast_lab):
 
 
 def test_pulumis_own_variable_approves_a_verbose_build(fast_lab):
-    team = one_source.Team(fast_lab, stacks=one_source.STACKS)
-    team.promote("v1")
+    team = one_source.start_promoted(fast_lab, "v1")
     team.commit("v2")
     team.ada.variables["PULUMI_OPTION_YES"] = "true"
 

@@ -370,7 +370,7 @@ def test_another_repository_proposes_a_digest(fast_lab, tmp_path):
     tasks = fast_lab.tasks("notes_web")
     digest = fast_lab.registries.find_digest(f"{image}:2")
     # GitHub is not available, so the test merges the pushed branch itself.
-    (tmp_path / "bin/gh").symlink_to(shutil.which("true"))
+    (fast_lab.folder / "bin/gh").symlink_to(shutil.which("true"))
     identity = tmp_path / "gitconfig"
     identity.write_text("[user]\nname = CI\nemail = ci@example.org\n")
     variables = {

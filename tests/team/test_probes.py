@@ -8,7 +8,7 @@ import pytest
 from azure_swarm import boot
 from azure_swarm.engine_api import Service
 from tests.doubles import memory_tasks
-from tests.team import released_version
+from tests.team import released_version, starting_points
 from tests.team.lab import FAST, WEB
 from tests.upgrade import world
 
@@ -31,6 +31,7 @@ def make_web(path):
     return _PUBLISHED | {"deploy": FAST | {"labels": labels}}
 
 
+@starting_points.shared
 def start(lab, web, **settings):
     ada = lab.start({"web": web})
     ada.set("dev", **settings)

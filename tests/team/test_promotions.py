@@ -8,7 +8,7 @@ from cryptography.hazmat.primitives.asymmetric import ed25519
 
 from azure_swarm.components.swarm.releases import release_record
 from azure_swarm.operate.releases import swarm_list
-from tests.team import notes
+from tests.team import notes, starting_points
 from tests.team.lab import WEB
 
 PROMOTE = "promote --from test -s prod"
@@ -16,6 +16,7 @@ STACKS = ("test", "prod")
 
 
 @pytest.fixture
+@starting_points.shared
 def ada(fast_lab):
     """Prod runs v1, and test runs v2."""
     checkout = fast_lab.start({"web": WEB}, stacks=STACKS)

@@ -4,7 +4,7 @@ import pytest
 
 from tests.doubles import memory_services
 from tests.team import lab as labs
-from tests.team import notes, outages
+from tests.team import notes, outages, starting_points
 from tests.team.lab import WEB
 
 _VALUES = {
@@ -35,6 +35,7 @@ _QUOTE = [
 ]
 
 
+@starting_points.shared
 def start(lab):
     services = {"web": {**WEB, **_VALUES}, "migrate": {**_MIGRATION, **_VALUES}}
     ada = lab.start(services, _FILES, secrets={"api_key": {"file": "key.txt"}})

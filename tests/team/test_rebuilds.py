@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.team import starting_points
 from tests.team.lab import FAST
 
 UP = "up -s test --yes"
@@ -12,6 +13,7 @@ SERVICES = {
 }
 
 
+@starting_points.shared
 def _start(lab, version="3", db="FROM base:1\nCOPY db/*.sql /\n", stacks=("test",)):
     ada = lab.start(SERVICES, {"db/Dockerfile": db, "db/init.sql": "1"}, stacks)
     ada.write("web/Dockerfile", "FROM base:1\nCOPY version /\n")

@@ -30,10 +30,7 @@ class Team:
 
     def __init__(self, lab, monkeypatch, services=SERVICES, **settings):
         self.lab = lab
-        self.ada = lab.start(services, volumes=VOLUMES)
-        self.ada.set("dev", **{"managers": "3", **settings})
-        self.ada.commit()
-        self.ada.must("up --yes")
+        self.ada = notes.deploy(lab, services, VOLUMES, **{"managers": "3", **settings})
         self.bob = self.ada.clone("bob")
         self.bob.code("unreleased")
         self.hosts = outages.Outages(lab, monkeypatch)

@@ -7,11 +7,12 @@ import pytest
 
 from azure_swarm.operate.registry import uses
 from azure_swarm.releases import origins, record, storage
-from tests.team import notes
+from tests.team import notes, starting_points
 from tests.team.lab import WEB
 
 
 @pytest.fixture
+@starting_points.shared
 def ada(fast_lab):
     checkout = fast_lab.start({"web": WEB})
     checkout.release("v1")

@@ -54,8 +54,7 @@ def test_a_missing_variable_is_named_until_the_revert(fast_lab):
 
 
 def test_an_unfinished_rollback_is_not_called_a_failed_update(fast_lab):
-    team = one_source.Team(fast_lab)
-    team.release("v1", "v2")
+    team = one_source.start_released(fast_lab, "v1", "v2")
     with kills.Kill(lambda: fast_lab.running()["web"] == "v1"):
         team.ada.run("rollback --yes")
 
@@ -70,8 +69,7 @@ def test_an_unfinished_rollback_is_not_called_a_failed_update(fast_lab):
 
 
 def test_one_warning_covers_all_services_of_a_rollback(fast_lab):
-    team = one_source.Team(fast_lab)
-    team.release("v1", "v2")
+    team = one_source.start_released(fast_lab, "v1", "v2")
     team.ada.must("rollback --yes")
 
     result = team.ada.must("up --yes")

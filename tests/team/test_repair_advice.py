@@ -9,12 +9,13 @@ import yaml
 from azure_swarm.engine_api import Service
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.volumes import disk_services
-from tests.team import notes, outages
+from tests.team import notes, outages, starting_points
 from tests.team.lab import WEB
 from tests.team.test_restore_together import fill_backups
 
 
 @pytest.fixture
+@starting_points.shared
 def ada(fast_lab):
     """A checkout whose code is ahead of the stack."""
     ada = fast_lab.start({"web": WEB, "db": notes.DATABASE}, volumes=notes.VOLUMES)

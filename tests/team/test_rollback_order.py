@@ -11,7 +11,7 @@ import pytest
 
 from azure_swarm import operate
 from tests.doubles import memory_swarm, virtual_time
-from tests.team import notes
+from tests.team import notes, starting_points
 from tests.team.model import kills, programs
 
 MONITOR = 60
@@ -20,6 +20,7 @@ ENTRY = {**SLOW, "ports": ["80:80"], "deploy": {**SLOW["deploy"], "mode": "globa
 THREE = {"api": SLOW, "worker": SLOW, "web": {**SLOW, "depends_on": ["api"]}}
 
 
+@starting_points.shared
 def start(lab, services):
     ada = lab.start(services)
     notes.release(ada, "v1", "v2")

@@ -10,12 +10,13 @@ from azure_swarm import operate
 from azure_swarm.operate import stacks
 from azure_swarm.providers.swarm.volumes import snapshots
 from tests import variations
-from tests.team import notes, one_source
+from tests.team import notes, one_source, starting_points
 from tests.team.lab import FAST, WEB
 from tests.team.model import kills
 
 
 @pytest.fixture
+@starting_points.shared
 def ada(fast_lab):
     """Ada has released v1 and v2."""
     checkout = fast_lab.start({"web": WEB})
@@ -24,6 +25,7 @@ def ada(fast_lab):
 
 
 @pytest.fixture
+@starting_points.shared
 def pair(fast_lab):
     """Ada has released v1 of `api`, and of `web`, which depends on it."""
     services = {"api": notes.API, "web": {**WEB, "depends_on": ["api"]}}
@@ -592,8 +594,7 @@ def _kill_an_update_that_adds_a_service(team, run):
 
 
 def test_a_killed_update_does_not_block_the_rollback_of_a_later_release(fast_lab):
-    team = one_source.Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     _kill_an_update_that_adds_a_service(team, lambda: team.ada.pulumi(notes.PLAIN_UP))
     for version in ("v2", "v3"):
         team.commit(version)
@@ -605,8 +606,7 @@ def test_a_killed_update_does_not_block_the_rollback_of_a_later_release(fast_lab
 
 
 def test_a_rollback_names_a_service_that_a_killed_update_has_created(fast_lab):
-    team = one_source.Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     team.edit("mailer", build=".", deploy={"update_config": {"monitor": "1m"}})
     team.commit("v2")
     with kills.Kill(lambda: fast_lab.running()["web"] == "v2"):
@@ -622,8 +622,7 @@ def test_a_rollback_names_a_service_that_a_killed_update_has_created(fast_lab):
 
 
 def test_a_killed_update_that_has_only_added_a_service_needs_a_revert(fast_lab):
-    team = one_source.Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     _kill_an_update_that_adds_a_service(team, lambda: team.ada.run("up --yes"))
 
     refusal = team.ada.run("rollback --yes")
@@ -649,8 +648,7 @@ def test_the_update_of_another_application_does_not_release_a_killed_one(fast_la
 
 
 def test_up_removes_an_interrupted_service_whose_image_is_gone(fast_lab):
-    team = one_source.Team(fast_lab)
-    team.release("v1")
+    team = one_source.start_released(fast_lab, "v1")
     _kill_an_update_that_adds_a_service(team, lambda: team.ada.pulumi(notes.PLAIN_UP))
     del team.services["mailer"]
     team.edit("web")

@@ -8,7 +8,7 @@ from azure_swarm.engine_api import Service, rollout_status, routing
 from azure_swarm.providers.swarm.services import convergence
 from azure_swarm.releases import versions
 from tests.doubles import memory_tasks
-from tests.team import outages, proxy
+from tests.team import outages, proxy, starting_points
 from tests.team.lab import FAST, WEB
 
 _URL = "https://web.acme.com"
@@ -32,6 +32,7 @@ def site(name, port=80, private=None, host=None):
     return {"build": name, "labels": labels, "deploy": FAST}
 
 
+@starting_points.shared
 def start(lab, **web):
     ada = lab.start({"web": site("web", **web)})
     ada.set("dev", sites="true", publicPorts=[80, 443])
@@ -388,6 +389,7 @@ def test_a_new_swarm_routes_to_the_port_of_promoted_code(fast_lab):
     assert proxy.request(fast_lab, _URL, "prod")[0] == "notes_web:80"
 
 
+@starting_points.shared
 def start_prod(fast_lab):
     stacks = ("test", "prod")
     ada = fast_lab.start({"web": site("web")}, stacks=stacks)

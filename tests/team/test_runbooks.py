@@ -24,10 +24,8 @@ class Team:
 
     def __init__(self, lab, monkeypatch, **settings):
         self.lab = lab
-        self.ada = lab.start(SERVICES, volumes=notes.VOLUMES)
-        self.ada.set("dev", **settings)
-        self.commit = self.ada.commit()
-        self.ada.must("up --yes")
+        self.ada = notes.deploy(lab, SERVICES, notes.VOLUMES, **settings)
+        self.commit = self.ada.git("rev-parse", "HEAD")
         self.hosts = outages.Outages(lab, monkeypatch)
         self.volumes = self.hosts.machines.volumes
         self.rows = self.volumes.read("notes_db")

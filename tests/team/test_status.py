@@ -7,11 +7,12 @@ import pytest
 from azure_swarm.operate.stack import takeover
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.releases import storage
-from tests.team import notes, outages
+from tests.team import notes, outages, starting_points
 from tests.team.lab import WEB
 
 
 @pytest.fixture
+@starting_points.shared
 def ada(fast_lab):
     """Ada has released v1 of `api`, a job, and `web`."""
     web = {**WEB, "depends_on": ["api"]}

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.team import notes
+from tests.team import notes, starting_points
 from tests.team.lab import FAST, WEB
 
 MARKER = "marker-5d1e7c"
@@ -25,6 +25,7 @@ def make_services(**web):
 
 
 @pytest.fixture
+@starting_points.shared
 def ada(fast_lab):
     checkout = fast_lab.start(make_services(), volumes=notes.VOLUMES)
     checkout.must("up --yes")

@@ -15,11 +15,20 @@ from azure_swarm.operate.page import history
 from azure_swarm.operate.page.collector import Collector
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from tests.doubles import virtual_time
-from tests.team import notes, one_source, outages
+from tests.team import notes, one_source, outages, starting_points
 from tests.team.lab import WEB
 from tests.team.model import kills
 
 _EPOCH = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC).timestamp()
+
+
+@starting_points.shared
+def release_site(lab, managers):
+    team = one_source.Team(lab)
+    team.edit("web", ports=["80:80"])
+    team.ada.set("dev", managers=managers, publicPorts=["80"])
+    team.release("v1")
+    return team
 
 
 class Story:
@@ -28,11 +37,8 @@ class Story:
     def __init__(self, lab, managers):
         monkeypatch = lab.enter_context(pytest.MonkeyPatch.context())
         self.lab = lab
-        self.team = one_source.Team(lab)
-        self.team.edit("web", ports=["80:80"])
+        self.team = release_site(lab, managers)
         self.ada = self.team.ada
-        self.ada.set("dev", managers=managers, publicPorts=["80"])
-        self.team.release("v1")
         self.outages = outages.Outages(lab, monkeypatch)
         clock = types.SimpleNamespace(time=lambda: _EPOCH + virtual_time.get_time())
         monkeypatch.setattr(inspection, "time", clock)

@@ -3,7 +3,7 @@
 import pytest
 
 from azure_swarm.engine_api import Service
-from tests.team import ahead, notes
+from tests.team import ahead, notes, starting_points
 from tests.team.ahead import AFTER_JOB, DATABASE, KEYED, PROMOTE, STACKS, UP
 from tests.team.lab import FAST, WEB
 
@@ -21,6 +21,7 @@ def set_version(ada, version):
     ada.commit()
 
 
+@starting_points.shared
 def merge_next_version(lab, **settings):
     """Return Ada's checkout, in which both stacks name version 2, and only test runs it."""
     migrate = _WIKI | {"command": ["migrate"], "restart": "no"}
@@ -84,6 +85,7 @@ def list_applications(ada, *others, **settings):
         ada.set(stack, applications=["notes=../compose.yaml", *others], **settings)
 
 
+@starting_points.shared
 def start_with_blog(lab):
     ada = lab.start({"web": WEB}, {"blog/compose.yaml": _BLOG}, stacks=STACKS)
     list_applications(ada, "blog=../blog/compose.yaml", publicPorts=[8080])
