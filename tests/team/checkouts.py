@@ -61,7 +61,7 @@ class Checkout:
     def git(self, *words):
         """Run git and return its output."""
         user = ["-c", f"user.name={self.name}", "-c", "user.email=a@example.org"]
-        # Its process would outlive the command, and change files while they are copied.
+        # Newer versions of git maintain in the background, while files are copied.
         command = ["git", *user, "-c", "maintenance.auto=false", *words]
         done = subprocess.run(command, cwd=self.folder, capture_output=True, text=True)
         assert done.returncode == 0, done.stderr

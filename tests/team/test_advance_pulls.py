@@ -89,6 +89,7 @@ def test_a_rollback_needs_no_registry_if_the_host_has_the_image(fast_lab, monkey
     assert list_pulled(fast_lab) == ["v2"]
 
 
+@pytest.mark.long
 def test_a_start_first_task_that_has_moved_is_rolled_back_in_an_outage(
     fast_lab, monkeypatch
 ):
@@ -103,6 +104,7 @@ def test_a_start_first_task_that_has_moved_is_rolled_back_in_an_outage(
     assert fast_lab.running() == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_services_without_tasks_block_no_rollback_in_an_outage(fast_lab, monkeypatch):
     labels = {"swarm.cronjob.enable": "true", "swarm.cronjob.schedule": "0 4 * * *"}
     report = {"build": "web", "deploy": {"mode": "replicated-job", "labels": labels}}
@@ -116,6 +118,7 @@ def test_services_without_tasks_block_no_rollback_in_an_outage(fast_lab, monkeyp
     assert fast_lab.running() == {"web": "v1", "console": "v1", "report": "v1"}
 
 
+@pytest.mark.long
 def test_a_rollback_without_registry_and_image_changes_nothing(fast_lab, monkeypatch):
     ada = fast_lab.start({"web": WEB})
     notes.release(ada, "v1", "v2")
@@ -130,6 +133,7 @@ def test_a_rollback_without_registry_and_image_changes_nothing(fast_lab, monkeyp
     assert ada.pulumi("stack export -s dev").text == before
 
 
+@pytest.mark.long
 def test_equal_builds_and_their_pushes_wait_for_the_first(fast_lab, monkeypatch):
     services = {"api": notes.API, "web": WEB, "worker": WEB}
     ada = fast_lab.start(services, notes.make_context("api"))

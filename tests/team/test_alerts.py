@@ -56,6 +56,7 @@ def test_a_test_alert_reaches_the_webhook_that_no_output_shows(lab, hook):
     assert ada.pulumi("preview -s dev --expect-no-changes").code == 0
 
 
+@pytest.mark.long
 def test_a_webhook_that_rejects_the_test_fails_the_command(fast_lab, hook):
     ada, _ = start(fast_lab, hook.url)
     hook.status = 410
@@ -98,6 +99,7 @@ def test_the_printed_commands_give_every_alert_a_recipient(fast_lab, hook):
     assert hook.path not in created.text + checked.text + fixed.text
 
 
+@pytest.mark.long
 def test_a_stack_without_alerts_fails_the_command(fast_lab):
     ada, _ = start(fast_lab, "")
 
@@ -107,6 +109,7 @@ def test_a_stack_without_alerts_fails_the_command(fast_lab):
     assert "Stack dev sends no alerts. Set notify" in checked.text
 
 
+@pytest.mark.long
 def test_the_rule_of_a_replaced_host_goes_with_it(fast_lab, hook):
     ada, _ = start(fast_lab, hook.url)
     (old,) = list_hosts(fast_lab)
@@ -131,6 +134,7 @@ def test_the_passcode_is_mentioned_only_for_a_new_address(lab):
     assert mentions == [True, False, True]
 
 
+@pytest.mark.long
 def test_a_runner_promotes_to_a_prod_that_alone_has_monitoring(fast_lab):
     ada = fast_lab.start(WEB, stacks=("test", "prod"))
     ada.set("prod", monitoring="true")

@@ -4,6 +4,7 @@ import os
 
 import pytest
 
+from tests import variations
 from tests.team.lab import WEB
 
 UP = "up -s dev --yes"
@@ -26,6 +27,7 @@ def _assert_hidden(checkout, result):
     assert not checkout.lab.machines["dev"].swarm.objects.stored["secrets"]
 
 
+@pytest.mark.long
 def test_a_build_gets_a_variable_of_the_shell_as_the_warning_advises(fast_lab):
     ada = _start(fast_lab)
     warning = ada.must("preview -s dev").text
@@ -42,11 +44,13 @@ def test_a_build_gets_a_variable_of_the_shell_as_the_warning_advises(fast_lab):
 
 @pytest.mark.parametrize(
     "command",
-    [
-        "env import -s dev",
-        f"pulumi config set -s dev --secret --path variables.NPM_TOKEN {_TOKEN}",
-        f"pulumi config set -s dev --secret --path secrets.npm {_TOKEN}",
-    ],
+    variations.first(
+        [
+            "env import -s dev",
+            f"pulumi config set -s dev --secret --path variables.NPM_TOKEN {_TOKEN}",
+            f"pulumi config set -s dev --secret --path secrets.npm {_TOKEN}",
+        ]
+    ),
     ids=["env file", "variable", "secret"],
 )
 def test_a_build_gets_a_value_of_the_stack_through_a_temporary_file(fast_lab, command):

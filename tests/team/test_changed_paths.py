@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from tests import variations
 from tests.doubles.postgres_image import HOME
 from tests.team.data_story import PGDATA, Story, service
 from tests.team.model import kills
@@ -35,6 +36,7 @@ def test_a_rollback_to_code_whose_path_has_lost_its_mount_needs_consent(fast_lab
     assert fast_lab.running()["web"].startswith("box:1")
 
 
+@pytest.mark.long
 def test_a_rollback_notices_a_mount_that_a_killed_update_has_moved(fast_lab):
     story = Story(fast_lab, web=service("uploads:/app/media"))
     story.ada.set("dev", allowDataLoss=["notes_uploads"])
@@ -77,15 +79,17 @@ def test_a_restore_that_would_miss_the_database_names_its_volume(fast_lab):
 
 @pytest.mark.parametrize(
     "outer",
-    [
-        service("data:/app", "inner:/app/media"),
-        service(
-            f"data:{HOME}",
-            f"inner:{PGDATA}",
-            image="postgres:17",
-            environment={"PGDATA": f"{HOME}/own"},
-        ),
-    ],
+    variations.first(
+        [
+            service("data:/app", "inner:/app/media"),
+            service(
+                f"data:{HOME}",
+                f"inner:{PGDATA}",
+                image="postgres:17",
+                environment={"PGDATA": f"{HOME}/own"},
+            ),
+        ]
+    ),
     ids=["uploads", "database in the outer volume"],
 )
 def test_another_nested_volume_is_only_named(fast_lab, outer):
@@ -97,6 +101,7 @@ def test_another_nested_volume_is_only_named(fast_lab, outer):
     assert "Volume notes_inner is mounted inside notes_data" in restored
 
 
+@pytest.mark.long
 def test_a_removed_mount_names_the_service_that_keeps_the_volume(fast_lab):
     shared = service("uploads:/app/media")
     story = Story(fast_lab, web=shared, worker=shared)

@@ -119,6 +119,7 @@ def test_a_new_project_is_set_up_despite_delays_and_a_second_run_changes_nothing
     assert list_stacks(world) == ["dev", "prod", "test"]
 
 
+@pytest.mark.long
 def test_commands_name_the_vault_of_another_project(ada, monkeypatch):
     monkeypatch.setattr(passphrase, "_find_cached", lambda *_: "of another project")
     set_secret = "pulumi config set --secret --path variables.TOKEN sesame -s prod"

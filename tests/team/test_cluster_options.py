@@ -73,6 +73,7 @@ def test_protect_blocks_a_destroy_but_no_release(lab, code):
     assert deleted <= {"shop", "default"}
 
 
+@pytest.mark.long
 def test_a_child_of_a_protected_cluster_releases_without_protection(fast_lab):
     code = """
     cluster = Cluster("shop", {**ARGS, "protect": True})
@@ -106,6 +107,7 @@ def test_an_alias_that_renames_is_refused_but_one_that_moves_works(lab):
     assert lab._records.read_text() == azure
 
 
+@pytest.mark.long
 def test_the_documented_providers_replace_the_default_ones(lab):
     page = manual.read_page("docs/api/programs.md")
     code = re.search(r"```python\n(import pulumi_azure_native.*?)```", page, re.DOTALL)

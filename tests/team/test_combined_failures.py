@@ -6,6 +6,7 @@ import pytest
 
 from azure_swarm.engine_api import homes
 from azure_swarm.providers.swarm.transport import swarm_client
+from tests import variations
 from tests.doubles import virtual_time
 from tests.team import one_source, outages, runbooks, test_jobs, test_routes
 from tests.team.data_story import UP, Story, service
@@ -31,7 +32,7 @@ def _back_up(checkout, volumes):
     checkout.must("backup")
 
 
-@pytest.mark.parametrize("version", ["typo", "v2"])
+@pytest.mark.parametrize("version", variations.first(["v2", "typo"]))
 def test_a_repair_does_not_deploy_the_files_of_an_update_that_changed_no_server(
     fast_lab, hosts, version
 ):
@@ -65,7 +66,7 @@ def test_a_new_swarm_does_not_release_the_code_that_an_update_left_out(fast_lab,
     assert "DB_HOST=moved" in repr(fast_lab.specs())
 
 
-@pytest.mark.parametrize("failing", ["migrate", "work"])
+@pytest.mark.parametrize("failing", variations.first(["migrate", "work"]))
 def test_a_new_swarm_has_neither_the_failed_code_nor_an_older_migration(
     fast_lab, hosts, failing
 ):
@@ -206,6 +207,7 @@ def test_a_repair_reports_a_lock_that_a_booting_jump_host_has_hidden(fast_lab, h
     assert _observe(team) == before
 
 
+@pytest.mark.long
 def test_a_new_swarm_gets_the_proxies_again(fast_lab, hosts):
     ada = test_routes.start(fast_lab)
 
@@ -254,7 +256,9 @@ def test_a_new_swarm_mounts_the_image_volume_of_a_scaled_service(fast_lab, hosts
 
 @pytest.mark.parametrize(
     ("failing", "command"),
-    [("", "rollback --yes"), ("bad", "status"), ("bad", f"{UP} --keep-images")],
+    variations.first(
+        [("", "rollback --yes"), ("bad", "status"), ("bad", f"{UP} --keep-images")]
+    ),
 )
 def test_the_advice_after_a_restore_runs_the_released_migration(
     fast_lab, monkeypatch, failing, command
@@ -341,6 +345,7 @@ def test_a_new_swarm_does_not_get_the_command_that_made_a_service_fail(fast_lab,
     assert fast_lab.tasks("notes_web")
 
 
+@pytest.mark.long
 def test_a_new_swarm_is_not_a_release(fast_lab, hosts):
     team = one_source.start_released(fast_lab, "v1", "v2")
 
@@ -351,6 +356,7 @@ def test_a_new_swarm_is_not_a_release(fast_lab, hosts):
     assert team.serving() == {"v1"}
 
 
+@pytest.mark.long
 def test_a_failed_first_update_names_the_services_that_it_has_not_created(fast_lab):
     proxy = {"image": "nginx:1", "depends_on": ["web"]}
     ada = fast_lab.start(

@@ -75,6 +75,7 @@ def test_a_shallow_clone_is_warned_only_if_its_compose_files_differ(ada):
     assert "Git cannot tell" in ada.must(f"{PROMOTE} --use-checkout").text
 
 
+@pytest.mark.long
 def test_an_approved_release_is_promoted_after_test_has_renamed_a_service(fast_lab):
     ada = fast_lab.start({"web": WEB}, stacks=STACKS)
     ada.release("v1", "test")
@@ -87,6 +88,7 @@ def test_an_approved_release_is_promoted_after_test_has_renamed_a_service(fast_l
     assert fast_lab.running("prod") == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_the_plan_names_build_arguments_with_variables(fast_lab):
     build = {"context": "web", "args": ["API=${API:-test}", "PRICE=$$5", "KIND=plain"]}
     ada = fast_lab.start({"web": WEB | {"build": build}}, stacks=STACKS)

@@ -9,7 +9,7 @@ import pytest
 from azure_swarm.components.network import ingress
 from azure_swarm.components.swarm.volumes import disk_volumes
 from azure_swarm.sandbox import home
-from tests import checkout
+from tests import checkout, variations
 from tests.team import released_version, test_shared_group
 from tests.team.own_programs import DB, FAST, WEB, Program
 
@@ -101,8 +101,10 @@ def test_a_listed_volume_is_on_the_disk_and_survives_its_host(fast_lab):
     _assert_on_disk(program, rows)
 
 
-@pytest.mark.parametrize("role", ["manager", "worker"])
-@pytest.mark.parametrize("code", [_LISTED, _SELECTED], ids=["listed", "selected"])
+@pytest.mark.parametrize("role", variations.first(["manager", "worker"]))
+@pytest.mark.parametrize(
+    "code", variations.first([_LISTED, _SELECTED]), ids=["listed", "selected"]
+)
 def test_a_listed_volume_that_was_left_on_a_host_is_copied(fast_lab, role, code):
     """Up to 0.4.0, the disk was attached, but the service did not use it."""
     program = Program(fast_lab, _LISTED, db=_place_on(role))
@@ -138,7 +140,7 @@ def test_the_rows_that_0_4_0_left_on_a_host_are_copied(lab, tmp_path):
 
 @pytest.mark.parametrize(
     "listed",
-    ['{"db": ["data"]}', '{"notes_db": ["notes_data"]}'],
+    variations.first(['{"db": ["data"]}', '{"notes_db": ["notes_data"]}']),
     ids=["short", "part"],
 )
 def test_a_wrong_list_is_refused_with_the_right_one(fast_lab, listed):
@@ -159,15 +161,33 @@ _DISK = re.search(r"(?s)VolumeDisk\(.*?\}\)\n", _LISTED)[0]
 
 @pytest.mark.parametrize(
     ("code", "db", "refusal"),
-    [
-        (_LISTED, _place_on("manager"), "'notes_db' cannot use the data disk"),
-        (_LISTED, {**DB, "deploy": {"replicas": 2}}, "cannot use the data disk"),
-        (_LISTED.replace(_DISK, "") + _DISK, DB, "declared after the VolumeDisk"),
-        (re.sub(r"(?s)VolumeDisk\(.*?\}\)", "", _SELECTED), DB, "the VolumeDisk first"),
-        (_SELECTED.replace('"host": worker', '"host": manager'), DB, "storage_host"),
-        (_SELECTED.replace('"storage_host": worker,', ""), DB, "must be given, unless"),
-        (_SELECTED.replace('"applications": [model],', ""), DB, "with applications"),
-    ],
+    variations.first(
+        [
+            (_LISTED, _place_on("manager"), "'notes_db' cannot use the data disk"),
+            (_LISTED, {**DB, "deploy": {"replicas": 2}}, "cannot use the data disk"),
+            (_LISTED.replace(_DISK, "") + _DISK, DB, "declared after the VolumeDisk"),
+            (
+                re.sub(r"(?s)VolumeDisk\(.*?\}\)", "", _SELECTED),
+                DB,
+                "the VolumeDisk first",
+            ),
+            (
+                _SELECTED.replace('"host": worker', '"host": manager'),
+                DB,
+                "storage_host",
+            ),
+            (
+                _SELECTED.replace('"storage_host": worker,', ""),
+                DB,
+                "must be given, unless",
+            ),
+            (
+                _SELECTED.replace('"applications": [model],', ""),
+                DB,
+                "with applications",
+            ),
+        ]
+    ),
     ids=["placement", "replicas", "late", "no disk", "host", "no host", "no models"],
 )
 def test_a_disk_that_would_store_nothing_is_refused(fast_lab, code, db, refusal):
@@ -176,7 +196,9 @@ def test_a_disk_that_would_store_nothing_is_refused(fast_lab, code, db, refusal)
 
 @pytest.mark.parametrize(
     ("code", "reason"),
-    [(_SELECTED, "the swarm's applications"), (_LISTED, "services of VolumeDisk")],
+    variations.first(
+        [(_SELECTED, "the swarm's applications"), (_LISTED, "services of VolumeDisk")]
+    ),
     ids=["selected", "listed"],
 )
 def test_a_volume_that_stays_off_the_disk_gets_a_warning(fast_lab, code, reason):
@@ -204,6 +226,7 @@ _GPU = {"placement": {"constraints": ["node.labels.gpu == true"]}, **FAST}
 _LARGE = {"resources": {"reservations": {"memory": "64G"}}}
 
 
+@pytest.mark.long
 def test_a_service_that_fits_on_no_host_is_refused_before_it_stops(fast_lab):
     program = Program(fast_lab, _EXAMPLE, worker={"image": "box:1", "deploy": FAST})
     program.up()
@@ -221,6 +244,7 @@ def test_a_service_that_fits_on_no_host_is_refused_before_it_stops(fast_lab):
     program.up()
 
 
+@pytest.mark.long
 def test_a_secret_may_wait_for_another_application(fast_lab):
     code = _SELECTED.replace("[model]", "[model, api]")
     code = code.replace(
@@ -258,6 +282,7 @@ def test_one_variable_of_the_example_chooses_the_public_port(fast_lab):
 _ZONAL = _EXAMPLE.replace('"size": size}', '"size": size, "zone": "1"}')
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("disk", ["", ', "disk_type": "Premium_ZRS"'])
 def test_hosts_in_a_zone_get_a_disk_that_they_can_attach(fast_lab, disk):
     code = _ZONAL.replace('"size_gib": 32', f'"size_gib": 32{disk}')
@@ -268,6 +293,7 @@ def test_hosts_in_a_zone_get_a_disk_that_they_can_attach(fast_lab, disk):
     _assert_on_disk(program, _write_rows(program))
 
 
+@pytest.mark.long
 def test_a_new_disk_that_its_host_cannot_attach_is_refused(fast_lab):
     code = _ZONAL.replace('"size_gib": 32', '"size_gib": 32, "zone_redundant": False')
     program = Program(fast_lab, code, db=DB)
@@ -292,7 +318,9 @@ _RENAMED_HOSTS = ('"manager-0", "worker-0"', '"manager-1", "worker-1"')
 
 @pytest.mark.parametrize(
     ("code", "hosts"),
-    [(_SHARED, ("", "")), (_SHARED, _RENAMED_HOSTS), (_EXAMPLE, _RENAMED_HOSTS)],
+    variations.first(
+        [(_SHARED, ("", "")), (_SHARED, _RENAMED_HOSTS), (_EXAMPLE, _RENAMED_HOSTS)]
+    ),
     ids=["existing group", "with its hosts", "own group"],
 )
 def test_a_renamed_network_is_refused_before_any_change(fast_lab, code, hosts):
@@ -329,11 +357,13 @@ def _read_web(program):
 
 @pytest.mark.parametrize(
     ("section", "entry", "secrets"),
-    [
-        ("secrets", {"file": "token"}, '{"token": token.value}'),
-        ("secrets", {"environment": "TOKEN"}, "{}"),
-        ("configs", {"content": "token=${TOKEN}"}, "{}"),
-    ],
+    variations.first(
+        [
+            ("secrets", {"file": "token"}, '{"token": token.value}'),
+            ("secrets", {"environment": "TOKEN"}, "{}"),
+            ("configs", {"content": "token=${TOKEN}"}, "{}"),
+        ]
+    ),
     ids=["secret", "variable", "config"],
 )
 def test_a_source_that_is_deleted_first_does_not_delete_what_services_use(

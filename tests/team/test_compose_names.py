@@ -1,5 +1,7 @@
 """Container names and the project's name work as with Docker Compose."""
 
+import pytest
+
 from azure_swarm.engine_api import Service
 from tests.team.data_story import UP, Story, service
 
@@ -32,6 +34,7 @@ def test_the_advised_version_adds_the_alias_with_one_restart(fast_lab):
     assert len(fast_lab.machines["dev"].swarm.objects.tasks.keys() - before) == 1
 
 
+@pytest.mark.long
 def test_raising_the_version_does_not_run_a_named_job_again(fast_lab):
     command = ["sh", "-c", "exit 0"]
     fill = service(restart="on-failure", entrypoint=command, container_name="shop-fill")
@@ -42,6 +45,7 @@ def test_raising_the_version_does_not_run_a_named_job_again(fast_lab):
     assert len(fast_lab.tasks("notes_fill", state="complete")) == 1
 
 
+@pytest.mark.long
 def test_raising_the_version_keeps_a_rollback(fast_lab):
     web = {"build": "web", "container_name": "shop-web", "volumes": []}
     story = Story(fast_lab, OLD, db=DB, web=web)

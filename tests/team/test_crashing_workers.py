@@ -9,6 +9,7 @@ import pytest
 
 from azure_swarm.engine_api import Service
 from azure_swarm.operate.health import inspection
+from tests import variations
 from tests.doubles import memory_services, virtual_time
 from tests.team import notes
 from tests.team.lab import FAST, WEB
@@ -69,6 +70,7 @@ def test_a_worker_that_crashes_while_it_loads_is_restored(request, kind):
     assert read_script(lab) == "work"
 
 
+@pytest.mark.long
 def test_only_built_workers_are_watched_and_all_at_once(fast_lab):
     services = {
         "worker": worker(),
@@ -94,6 +96,7 @@ def test_only_built_workers_are_watched_and_all_at_once(fast_lab):
     assert 20 < release < 40
 
 
+@pytest.mark.long
 def test_raising_the_version_changes_no_worker_and_keeps_a_rollback(fast_lab):
     ada = start(fast_lab, {"worker": worker()}, defaultsVersion=2)
     ada.release("v2")
@@ -125,6 +128,7 @@ def test_the_watch_of_a_raised_version_is_no_drift_and_applies_to_the_next_relea
     assert _RESTORED in ada.run("up --yes").text
 
 
+@pytest.mark.long
 def test_a_rollback_does_not_wait_for_a_watch(fast_lab):
     ada = start(fast_lab, {"worker": worker()})
     ada.release("v2")
@@ -144,6 +148,7 @@ def start_promoted(lab, services):
     return ada
 
 
+@pytest.mark.long
 def test_a_promoted_worker_is_watched(fast_lab):
     ada = start_promoted(fast_lab, {"worker": worker("${SCRIPT}")})
 
@@ -187,7 +192,7 @@ def change_late(ada, script, **keys):
     change(ada, web=_SLOW, worker=worker(script, deploy=FAST, **keys))
 
 
-@pytest.mark.parametrize(("version", "code"), [(3, 1), (2, 0)])
+@pytest.mark.parametrize(("version", "code"), variations.first([(3, 1), (2, 0)]))
 def test_a_late_crash_is_quoted_and_the_advised_rollback_ends_it(
     fast_lab, version, code
 ):
@@ -225,6 +230,7 @@ def test_the_quote_has_the_error_of_a_backtrace_but_no_secret(fast_lab):
     assert "rollback" not in first.text
 
 
+@pytest.mark.long
 def test_a_rollback_is_not_advised_for_a_service_that_it_would_keep(fast_lab):
     ada = start(fast_lab, {"web": _SLOW})
     change_late(ada, _CRASHES)
@@ -236,6 +242,7 @@ def test_a_rollback_is_not_advised_for_a_service_that_it_would_keep(fast_lab):
     assert "rollback" not in updated.text
 
 
+@pytest.mark.long
 def test_a_rollback_is_not_advised_after_the_first_release(fast_lab):
     ada = fast_lab.start({"web": _SLOW, "worker": worker(deploy=FAST)})
     ada.code("broken")
@@ -248,6 +255,7 @@ def test_a_rollback_is_not_advised_after_the_first_release(fast_lab):
     assert "rollback" not in updated.text
 
 
+@pytest.mark.long
 def test_an_untouched_service_and_a_fixed_service_fail_no_update(fast_lab):
     services = {
         "web": _SLOW,
@@ -276,6 +284,7 @@ def test_tasks_that_exit_with_0_fail_no_update(fast_lab):
     assert "is failing" not in updated.text
 
 
+@pytest.mark.long
 def test_a_late_crash_fails_a_promotion(fast_lab):
     services = {"web": _SLOW, "worker": worker("${SCRIPT}", deploy=FAST)}
     ada = start_promoted(fast_lab, services)

@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from tests import manual
+from tests import manual, variations
 from tests.doubles import mysql_image, postgres_image
 from tests.team import ahead
 from tests.team.data_story import PGDATA, service
@@ -58,7 +58,7 @@ class _Prod:
         return self.lab.running("prod")["db"].partition("=")[0], *counts
 
 
-@pytest.fixture(params=[False, True], ids=["plain", "promoted"])
+@pytest.fixture(params=variations.first([False, True]), ids=["plain", "promoted"])
 def prod(fast_lab, request):
     return _Prod(fast_lab, request.param)
 

@@ -7,6 +7,7 @@ import pytest
 
 from azure_swarm.engine_api import Service
 from azure_swarm.releases import deployed_files, outcomes
+from tests import variations
 from tests.team import ahead, notes, starting_points
 from tests.team.ahead import DATABASE, KEEP, KEYED, PROMOTE, UP, WORKER
 from tests.team.lab import WEB
@@ -26,7 +27,9 @@ def get_ahead(lab, **settings):
     return ada
 
 
-@pytest.mark.parametrize("line", [UP, f"{UP} --keep-images", "up notes -s prod --yes"])
+@pytest.mark.parametrize(
+    "line", variations.first([UP, f"{UP} --keep-images", "up notes -s prod --yes"])
+)
 def test_a_new_secret_in_prod_changes_nothing_else(fast_lab, line):
     bob = get_ahead(fast_lab).clone("bob")
     running = fast_lab.running("prod")
@@ -38,6 +41,7 @@ def test_a_new_secret_in_prod_changes_nothing_else(fast_lab, line):
     assert ahead.read_variables(fast_lab) == {"API_KEY": "second-key", "DB_HOST": "db"}
 
 
+@pytest.mark.long
 def test_the_next_promotion_brings_the_edits_that_have_waited(fast_lab):
     ada = get_ahead(fast_lab)
     ada.must(UP)
@@ -62,6 +66,7 @@ def test_a_change_of_people_runs_no_unreleased_migration(fast_lab):
     assert "The edits of sql/V2.sql wait" in result.last
 
 
+@pytest.mark.long
 def test_the_preview_and_the_verdict_name_an_edit_and_the_way_to_deploy_it(fast_lab):
     ada = fast_lab.start({"web": WEB})
     ada.must("up --yes")
@@ -115,6 +120,7 @@ def test_plain_pulumi_keeps_the_files_and_names_a_variable_that_deploys_them(lab
     assert ahead.list_mounted(lab, "web") == []
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("first", "line"), [(PROMOTE, UP), (UP, f"{UP} --keep-images")]
 )
@@ -136,6 +142,7 @@ def test_a_build_context_with_a_volume_may_have_moved(fast_lab, first, line):
     assert ahead.list_tasks(fast_lab) == tasks
 
 
+@pytest.mark.long
 def test_a_changed_dockerfile_is_no_edit_and_moves_no_volume(fast_lab):
     ada = fast_lab.start(
         {"web": WEB}, {"web/Dockerfile": "FROM scratch\nVOLUME /data\n"}
@@ -184,6 +191,7 @@ def test_a_committed_env_file_waits_until_the_stack_stores_it(fast_lab):
     assert ahead.read_variables(fast_lab)["MODE"] == "old"
 
 
+@pytest.mark.long
 def test_the_first_committed_env_file_waits_and_is_not_promoted(fast_lab):
     ada = ahead.start(
         fast_lab, {"web": KEYED, "db": DATABASE | {"image": "mysql:${MYSQL:-8.0}"}}
@@ -198,6 +206,7 @@ def test_the_first_committed_env_file_waits_and_is_not_promoted(fast_lab):
     assert fast_lab.running("prod")["db"] == "mysql:8.0=first"
 
 
+@pytest.mark.long
 def test_a_setting_may_select_a_file_that_was_never_deployed(fast_lab):
     web = WEB | {"volumes": ["./${SITE:-a}.conf:/${SITE:-a}.conf:ro"]}
     ada = ahead.start(fast_lab, {"web": web}, {"a.conf": "a", "b.conf": "b"})
@@ -208,6 +217,7 @@ def test_a_setting_may_select_a_file_that_was_never_deployed(fast_lab):
     assert ahead.list_mounted(fast_lab, "web") == ["b.conf"]
 
 
+@pytest.mark.long
 def test_a_variable_that_main_no_longer_uses_must_stay_until_the_release(fast_lab):
     ada = ahead.start(
         fast_lab, {"web": WEB | {"environment": {"KEY": "${API_KEY:-none}"}}}
@@ -244,6 +254,7 @@ def test_a_secret_that_main_no_longer_uses_does_not_fall_back_to_its_template(fa
     assert "still use secrets.token" in ahead.unwrap(ada.run(KEEP).text)
 
 
+@pytest.mark.long
 def test_a_variable_that_main_still_uses_can_be_removed(fast_lab):
     web = WEB | {"environment": {"KEY": "${API_KEY:-none}"}}
     ada = ahead.start(fast_lab, {"web": web})
@@ -255,6 +266,7 @@ def test_a_variable_that_main_still_uses_can_be_removed(fast_lab):
     assert ahead.read_variables(fast_lab) == {"KEY": "none"}
 
 
+@pytest.mark.long
 def test_settings_for_the_next_release_cause_no_complaint(fast_lab):
     ada = ahead.start(fast_lab, {"web": KEYED})
     ada.compose({"web": KEYED, "worker": WORKER | {"environment": ["QUEUE=${QUEUE}"]}})
@@ -264,6 +276,7 @@ def test_settings_for_the_next_release_cause_no_complaint(fast_lab):
     assert "has no effect" not in ada.must(UP).text
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("published", "code"), [("8080:80", 1), ("80:80", 0)])
 def test_a_port_closes_only_if_main_has_not_moved_it(fast_lab, published, code):
     ada = ahead.start(fast_lab, {"web": KEYED | {"ports": ["80:80"]}}, publicPorts=[80])
@@ -277,6 +290,7 @@ def test_a_port_closes_only_if_main_has_not_moved_it(fast_lab, published, code):
     assert (refusal in ahead.unwrap(result.text)) == bool(code)
 
 
+@pytest.mark.long
 def test_older_defaults_deploy_the_checkout_after_a_warning(fast_lab):
     ada = ahead.start(fast_lab, {"web": KEYED}, defaultsVersion=2)
     ada.compose({"web": KEYED | {"command": ["new"]}})
@@ -297,6 +311,7 @@ def test_older_defaults_deploy_the_checkout_after_a_warning(fast_lab):
     assert Service(fast_lab.specs("prod")["notes_web"]).container["Args"] == ["new"]
 
 
+@pytest.mark.long
 def test_raising_the_defaults_takes_effect_at_once(fast_lab):
     ada = get_ahead(fast_lab, defaultsVersion=2)
     running = fast_lab.running("prod")
@@ -306,6 +321,7 @@ def test_raising_the_defaults_takes_effect_at_once(fast_lab):
     assert fast_lab.running("prod") == running
 
 
+@pytest.mark.long
 def test_files_above_the_limit_are_compared_by_their_hashes(fast_lab, monkeypatch):
     monkeypatch.setattr(deployed_files, "MOST_MIB", 0)
     ada = get_ahead(fast_lab)
@@ -370,6 +386,7 @@ def test_after_a_partial_failure_the_user_chooses_the_files(fast_lab):
     assert "unfinished update" not in ada.must(KEEP).text
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_reverted", [False, True])
 def test_the_rollback_of_a_failed_promotion_brings_back_its_earlier_files(
     fast_lab, is_reverted
@@ -396,6 +413,7 @@ def test_the_rollback_of_a_failed_promotion_brings_back_its_earlier_files(
     assert ahead.read_variables(fast_lab)["API_KEY"] == "second-key"
 
 
+@pytest.mark.long
 def test_a_rollback_that_cannot_help_a_promoted_stack_advises_a_promotion(fast_lab):
     ada = ahead.start(fast_lab, {"web": KEYED, "worker": WORKER})
     ada.compose({"web": KEYED})
@@ -411,6 +429,7 @@ def test_a_rollback_that_cannot_help_a_promoted_stack_advises_a_promotion(fast_l
     assert fast_lab.tasks("notes_worker", "prod")
 
 
+@pytest.mark.long
 def test_a_killed_release_does_not_get_the_older_files(fast_lab):
     ada = change_both(fast_lab, "v2")
     with kills.Kill(lambda: fast_lab.running()["worker"] == "v2") as kill:
@@ -424,6 +443,7 @@ def test_a_killed_release_does_not_get_the_older_files(fast_lab):
     assert read_worker_command(fast_lab) == ["consume"]
 
 
+@pytest.mark.long
 def test_a_failed_or_killed_change_of_settings_keeps_the_files(fast_lab):
     ada = get_ahead(fast_lab)
     running = fast_lab.running("prod")
@@ -480,6 +500,7 @@ def test_a_promotion_refuses_the_migration_of_a_later_release(fast_lab):
     assert f"{WAITING} of commit {commit}." in ada.must(UP).last
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("version", "option"), [(2, ""), (3, "--use-checkout")])
 def test_a_promotion_with_newer_files_names_them(fast_lab, version, option):
     ada = approve_older_release(fast_lab, defaultsVersion=version)
@@ -490,6 +511,7 @@ def test_a_promotion_with_newer_files_names_them(fast_lab, version, option):
     assert ahead.list_mounted(fast_lab, "migrate") == ["V1.sql", "V2.sql"]
 
 
+@pytest.mark.long
 def test_an_approved_release_is_promoted_after_main_has_moved_and_added_builds(
     fast_lab,
 ):
@@ -506,6 +528,7 @@ def test_an_approved_release_is_promoted_after_main_has_moved_and_added_builds(
     assert fast_lab.running("prod") == {"web": "v2"}
 
 
+@pytest.mark.long
 def test_a_promotion_ignores_the_files_that_only_one_stack_reads(fast_lab):
     override = '{"services": {"web": {"volumes": ["./%s.conf:/site.conf:ro"]}}}'
     files = {f"{stack}.conf": "old" for stack in ahead.STACKS}
@@ -546,6 +569,7 @@ def test_without_stored_files_git_shows_the_edits(fast_lab, monkeypatch):
     assert ahead.list_tasks(fast_lab) == tasks
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("edited", "code", "message"),
     [
@@ -573,6 +597,7 @@ def test_a_clone_without_the_history_knows_only_the_compose_files(
     assert message in ahead.unwrap(result.text)
 
 
+@pytest.mark.long
 def test_an_edit_that_was_committed_after_an_older_update_is_not_refused(
     fast_lab, monkeypatch
 ):
@@ -586,6 +611,7 @@ def test_an_edit_that_was_committed_after_an_older_update_is_not_refused(
     assert "Nothing changed." in ada.must(KEEP).text
 
 
+@pytest.mark.long
 def test_a_script_that_a_deployed_database_would_not_run_is_reported(fast_lab):
     db = {"image": "postgres:17", "volumes": ["./db:/docker-entrypoint-initdb.d:ro"]}
     ada = fast_lab.start({"db": db}, {"db/1.sql": "SELECT 1;"})

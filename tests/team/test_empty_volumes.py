@@ -86,6 +86,7 @@ def test_an_empty_volume_keeps_the_host_that_a_job_is_pinned_to(fast_lab):
     assert "'notes_migrate' has volume 'notes_shared'" in story.refuse()
 
 
+@pytest.mark.long
 def test_recover_fails_while_a_pin_fits_no_host(fast_lab):
     story = _start(fast_lab)
     client = SwarmClient(fast_lab.machines["dev"], list(fast_lab.machines["dev"].all))
@@ -100,6 +101,7 @@ def test_recover_fails_while_a_pin_fits_no_host(fast_lab):
     assert "no running task after 180 s: notes_cache" in result.text
 
 
+@pytest.mark.long
 def test_an_empty_volume_blocks_neither_scaling_nor_the_next_host(fast_lab):
     story = _start(fast_lab, {}, workers="1")
 
@@ -122,6 +124,7 @@ def test_a_volume_with_files_blocks_scaling_until_it_is_ephemeral(fast_lab):
     assert len(_list_hosts(story)) == 3
 
 
+@pytest.mark.long
 def test_the_label_frees_a_service_whose_host_is_down(fast_lab, monkeypatch):
     story = _start(fast_lab)
     (host,) = _list_hosts(story)

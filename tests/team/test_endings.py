@@ -78,6 +78,7 @@ def respond_late(monkeypatch):
     return waits
 
 
+@pytest.mark.long
 def test_a_failed_update_waits_until_the_load_balancer_uses_the_restored_service(
     ada, monkeypatch
 ):
@@ -93,6 +94,7 @@ def test_a_failed_update_waits_until_the_load_balancer_uses_the_restored_service
     assert not any(waits)
 
 
+@pytest.mark.long
 def test_an_incomplete_rollback_ends_with_the_verdict(ada):
     ada.must("up --yes")
     ada.lab.fails = lambda container: ada.lab.describe(container["Image"]) != "v2"
@@ -106,6 +108,7 @@ def test_an_incomplete_rollback_ends_with_the_verdict(ada):
     assert not verdict.startswith("Healthy")
 
 
+@pytest.mark.long
 def test_a_failed_update_does_not_wait_for_a_url_whose_host_is_down(ada, monkeypatch):
     outages.Outages(ada.lab, monkeypatch).hang("manager-0")
     waits = respond_late(monkeypatch)

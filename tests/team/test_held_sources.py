@@ -45,6 +45,7 @@ def test_a_held_migration_does_not_run_until_the_fix(request, engine):
     assert (team.migrations, team.serving()) == (["v3"], {"v3"})
 
 
+@pytest.mark.long
 def test_renamed_and_added_services_stay_rolled_back_until_it_is_lifted(fast_lab):
     team = roll_back(fast_lab)
     old = team.services
@@ -61,6 +62,7 @@ def test_renamed_and_added_services_stay_rolled_back_until_it_is_lifted(fast_lab
     assert (team.migrations, team.serving()) == (["v2"], {"v2"})
 
 
+@pytest.mark.long
 def test_what_the_rejected_release_added_is_held_here_and_in_prod(fast_lab):
     team = Team(fast_lab, STACKS)
     team.release("v1", stack="test")
@@ -81,6 +83,7 @@ def test_what_the_rejected_release_added_is_held_here_and_in_prod(fast_lab):
     assert team.migrations == ["v1"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("successor", "is_job"), [("migrate_again", True), ("mailer", False)]
 )
@@ -136,6 +139,7 @@ def test_new_code_may_start_after_a_held_migration_that_has_succeeded(fast_lab):
     assert (team.migrations, team.serving()) == (["v1", "v2"], {"v1", "api:2=first"})
 
 
+@pytest.mark.long
 def test_a_job_that_cannot_be_stopped_does_not_keep_the_bad_code_running(fast_lab):
     team = Team(fast_lab)
     team.edit("migrate", restart="on-failure")
@@ -238,6 +242,7 @@ def test_a_variable_that_cannot_return_does_not_block_a_promotion(fast_lab, prot
     assert "MODE=typo" not in Service(fast_lab.specs("prod")["notes_web"]).environment
 
 
+@pytest.mark.long
 def test_a_new_worker_that_cannot_run_the_restored_code_gets_advice(fast_lab):
     team = roll_back(fast_lab)
     team.edit("mailer", build=".", command=["mail"], deploy=FAST)
@@ -277,6 +282,7 @@ def test_the_release_of_another_application_does_not_record_a_mixture():
     assert stored.find(3).services == {"notes_web": good} | blog
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_repeated", [False, True])
 def test_the_rollback_of_a_rebuild_does_not_reject_a_fixed_value(fast_lab, is_repeated):
     team = Team(fast_lab)
@@ -320,7 +326,9 @@ def _roll_back_a_failed_update(team, command, version="v2"):
     team.lab.fails = lambda _container: False
 
 
-@pytest.mark.parametrize("command", [None, ["migrate"]], ids=["restored", "skipped"])
+@pytest.mark.parametrize(
+    "command", variations.first([None, ["migrate"]]), ids=["restored", "skipped"]
+)
 def test_edits_after_the_rollback_of_a_failed_update_are_no_fix(fast_lab, command):
     team = Team(fast_lab)
     team.edit("web", environment={"LEVEL": "${LEVEL:-info}"})
@@ -337,7 +345,8 @@ def test_edits_after_the_rollback_of_a_failed_update_are_no_fix(fast_lab, comman
     assert team.serving() == {"v1"}
 
 
-@pytest.mark.parametrize("second", variations.sample(["v2", "v3"], 2))
+@pytest.mark.long
+@pytest.mark.parametrize("second", ["v2", "v3"])
 def test_two_failed_updates_both_stay_rolled_back(fast_lab, second):
     team = one_source.start_released(fast_lab, "v1")
     team.edit("web", environment={"MODE": "first"})
@@ -354,6 +363,7 @@ def test_two_failed_updates_both_stay_rolled_back(fast_lab, second):
     assert not notes.read_web(fast_lab).environment
 
 
+@pytest.mark.long
 def test_one_rollback_rejects_every_attempt_of_a_failed_update(fast_lab):
     team = one_source.start_released(fast_lab, "v1")
     team.fail_migration("v2")
@@ -381,6 +391,7 @@ def test_an_earlier_rollback_does_not_hide_the_values_of_a_failed_update(fast_la
     assert team.serving() == {"v1"}
 
 
+@pytest.mark.long
 def test_a_fixed_variable_ends_the_rollback_of_a_failed_update(fast_lab):
     team = one_source.start_released(fast_lab, "v1")
     team.edit("web", environment={"MODE": "typo"})
@@ -468,9 +479,10 @@ def test_a_rollback_in_test_keeps_its_migration_from_prod(fast_lab):
     assert plan["release"] == 2
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("code", "is_held"),
-    [("v2", True), pytest.param("v1", False, marks=pytest.mark.long)],
+    [("v2", True), ("v1", False)],
 )
 def test_a_reverted_variable_does_not_bring_back_promoted_code(fast_lab, code, is_held):
     team = one_source.start_promoted(fast_lab, "v1")
@@ -489,6 +501,7 @@ def test_a_reverted_variable_does_not_bring_back_promoted_code(fast_lab, code, i
     assert team.serving("prod") == {code}
 
 
+@pytest.mark.long
 def test_a_compose_edit_does_not_end_a_rollback_in_prod(fast_lab):
     team = one_source.start_promoted(fast_lab, "v1", "v2")
     team.ada.must("rollback -s prod --yes")
@@ -513,6 +526,7 @@ def test_a_promoted_fix_of_an_untracked_artifact_ends_the_rollback(fast_lab):
     assert set(fast_lab.running("prod").values()) == {"v3"}
 
 
+@pytest.mark.long
 def test_no_rollback_is_suggested_if_it_would_change_nothing(fast_lab):
     team = Team(fast_lab, db={"image": "cache:1", "deploy": FAST})
     team.release("v1")
@@ -544,6 +558,7 @@ def test_a_colleague_on_0_3_0_shares_the_holds(lab, tmp_path_factory):
         assert {running[name] for name in ("web", "worker", "migrate")} == {version}
 
 
+@pytest.mark.long
 def test_a_named_job_follows_its_rollback_after_another_applications_release(fast_lab):
     team = Team(fast_lab)
     ada = team.ada

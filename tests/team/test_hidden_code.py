@@ -149,6 +149,7 @@ def test_the_label_alone_is_reported_and_can_be_undone(fast_lab):
     assert volumes.read("notes_web", "/app/media")[:1] == uploads
 
 
+@pytest.mark.long
 def test_an_inherited_volume_refuses_only_changes_inside_it(fast_lab):
     config = {"Volumes": {"/var/www/html": {}}, "WorkingDir": "/var/www/html"}
     ada = _create(
@@ -175,6 +176,7 @@ def _release_to_test_alone(ada):
     _mount(ada)
 
 
+@pytest.mark.long
 def test_a_promotion_is_judged_by_its_image_and_not_by_the_checkout(fast_lab):
     ada = _create(fast_lab, stacks=("test", "prod"))
     ada.must(f"{UP} -s test")
@@ -312,6 +314,7 @@ def test_a_stack_of_0_3_0_can_be_rolled_back_and_repaired(lab, tmp_path):
     assert lab.running()["web"] == "v3"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("folder", "is_refused"), [("job", True), ("web", False)])
 def test_sql_files_are_code_in_a_job_and_seeds_elsewhere(fast_lab, folder, is_refused):
     ada = _create(fast_lab, _APP)

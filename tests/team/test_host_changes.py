@@ -6,6 +6,7 @@ from unittest import mock
 import pytest
 
 from azure_swarm.components.swarm import applications
+from tests import variations
 from tests.team import outages
 from tests.team.data_story import ON_WORKER, Story, service
 
@@ -47,6 +48,7 @@ def test_a_worker_is_drained_after_its_substitute_has_joined(fast_lab):
     assert min(counts) == 2
 
 
+@pytest.mark.long
 def test_a_manager_is_drained_only_once_another_host_is_active(fast_lab):
     story = Story(
         fast_lab, {"hostLabels": {"manager-0": _WEB}}, web=service(deploy=_ROLLING)
@@ -79,6 +81,7 @@ def test_a_label_leaves_its_host_only_after_the_tasks(fast_lab):
     assert min(counts) == 2
 
 
+@pytest.mark.long
 def test_a_label_may_leave_a_removed_service_and_a_task_that_stops_first(fast_lab):
     story = Story(
         fast_lab,
@@ -92,6 +95,7 @@ def test_a_label_may_leave_a_removed_service_and_a_task_that_stops_first(fast_la
     assert "stop all tasks of service 'notes_single'" in story.up(web=None)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("constraint", "change"),
     [
@@ -115,6 +119,7 @@ def test_a_substitute_must_already_suit_the_services_of_a_manager(
     assert "drain in a second update" in story.refuse()
 
 
+@pytest.mark.long
 def test_components_without_a_cluster_keep_the_last_host_of_a_service(fast_lab):
     story = Story(fast_lab, {"workers": "1"}, web=service(deploy=ON_WORKER))
     story.ada.set("dev", workers="0")
@@ -125,6 +130,7 @@ def test_components_without_a_cluster_keep_the_last_host_of_a_service(fast_lab):
         story.up(web=service())
 
 
+@pytest.mark.long
 def test_a_service_that_avoids_the_storage_host_is_not_evicted(fast_lab):
     placement = {"constraints": ["node.labels.storage != true"]}
     web = service(deploy=_ROLLING | {"placement": placement})
@@ -150,11 +156,13 @@ def test_the_storage_manager_is_drained_only_after_its_successor_has_joined(fast
 
 @pytest.mark.parametrize(
     ("web", "is_refused"),
-    [
-        (service(deploy=ON_WORKER), True),
-        (service(ports=["80:80"]), True),
-        (service(), False),
-    ],
+    variations.first(
+        [
+            (service(deploy=ON_WORKER), True),
+            (service(ports=["80:80"]), True),
+            (service(), False),
+        ]
+    ),
 )
 def test_the_last_working_worker_stays_if_a_service_needs_it(
     fast_lab, monkeypatch, web, is_refused
@@ -171,6 +179,7 @@ def test_the_last_working_worker_stays_if_a_service_needs_it(
     assert fast_lab.tasks("notes_web")
 
 
+@pytest.mark.long
 def test_a_global_site_and_a_service_that_excludes_a_name_keep_their_last_host(
     fast_lab,
 ):

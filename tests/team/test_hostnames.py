@@ -42,6 +42,7 @@ def test_a_new_service_keeps_its_name_across_restarts(fast_lab):
     assert "hostname" not in story.first
 
 
+@pytest.mark.long
 def test_an_older_version_sets_no_name(fast_lab):
     Story(fast_lab, {"defaultsVersion": 2}, queue=QUEUE)
 
@@ -71,6 +72,7 @@ def test_a_deployed_service_keeps_the_name_of_its_container_for_good(fast_lab):
     assert read_hostname(fast_lab) == name
 
 
+@pytest.mark.long
 def test_the_name_outlasts_a_return_to_an_older_version(fast_lab):
     story = deploy_with_version_2(fast_lab)
     story.up()
@@ -83,6 +85,7 @@ def test_the_name_outlasts_a_return_to_an_older_version(fast_lab):
         assert fast_lab.tasks("notes_queue") == tasks
 
 
+@pytest.mark.long
 def test_raising_the_version_does_not_run_a_finished_job_again(fast_lab):
     seed = service("files:/u", restart="on-failure", entrypoint=["sh", "-c", "exit 0"])
     story = Story(fast_lab, {"defaultsVersion": 2}, web=service("files:/u"), seed=seed)
@@ -116,6 +119,7 @@ def test_a_new_swarm_on_the_same_disk_uses_the_same_name(fast_lab, monkeypatch):
     assert read_hostname(fast_lab) == name
 
 
+@pytest.mark.long
 def test_the_managers_know_the_name_while_its_host_is_down(fast_lab, monkeypatch):
     story = deploy_with_version_2(fast_lab, managers="3")
     name = read_hostname(fast_lab)
@@ -153,6 +157,7 @@ def test_the_preview_warns_if_no_container_is_left_and_its_advice_works(fast_lab
     assert read_hostname(fast_lab) == name
 
 
+@pytest.mark.long
 def test_the_name_of_the_file_wins_and_stays_after_its_removal(fast_lab):
     story = Story(fast_lab, queue=QUEUE)
     story.up(queue=QUEUE | {"hostname": "rabbit"})

@@ -4,6 +4,8 @@ import io
 import re
 import shlex
 
+import pytest
+
 from tests import manual
 from tests.team import ahead, notes
 from tests.team.ahead import DATABASE, KEYED, PROMOTE, STACKS, UP
@@ -42,6 +44,7 @@ def test_a_hotfix_is_promoted_with_the_current_secrets(fast_lab):
     assert ahead.read_variables(fast_lab)["API_KEY"] == "second-key"
 
 
+@pytest.mark.long
 def test_a_hotfix_that_test_cannot_run_is_built_in_prod(fast_lab):
     ada = ahead.start(fast_lab, {"web": KEYED, "db": DATABASE})
     newer = {"web": KEYED, "db": DATABASE | {"image": "mysql:8.4"}}
@@ -72,6 +75,7 @@ def test_the_advice_of_env_set_releases_nothing(fast_lab, monkeypatch):
     assert ahead.read_variables(fast_lab) == {"KEY": "second"}
 
 
+@pytest.mark.long
 def test_the_advice_after_a_failed_change_of_settings_releases_nothing(fast_lab):
     ada = fast_lab.start({"web": KEYED}, stacks=STACKS)
     ahead.set_key(ada, "first-key")
@@ -90,6 +94,7 @@ def test_the_advice_after_a_failed_change_of_settings_releases_nothing(fast_lab)
     assert fast_lab.running("prod") == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_a_checkout_without_a_committed_secret_is_warned(fast_lab):
     ada = ahead.start(fast_lab, {"web": KEYED})
     bob = ada.clone("bob")

@@ -5,6 +5,7 @@ import subprocess
 
 import pytest
 
+from tests import variations
 from tests.team.lab import WEB
 
 UP = "up -s dev --yes"
@@ -74,7 +75,12 @@ def test_plain_pulumi_refuses_it_too_without_building(lab):
 
 @pytest.mark.parametrize(
     ("name", "text"),
-    [("vendor/autoload.php", "other"), ("Dockerfile", f"{_PHP}RUN composer install\n")],
+    variations.first(
+        [
+            ("vendor/autoload.php", "other"),
+            ("Dockerfile", f"{_PHP}RUN composer install\n"),
+        ]
+    ),
     ids=["before up", "in a RUN step"],
 )
 def test_a_clone_may_create_the_folder(fast_lab, name, text):
@@ -91,6 +97,7 @@ def test_a_clone_may_create_the_folder(fast_lab, name, text):
     )
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("untracked", "dockerfile"),
     [(".idea/workspace.xml", _PHP), ("vendor/a.php", "FROM php:8\nCOPY version /\n")],
@@ -108,6 +115,7 @@ def test_a_folder_that_the_image_does_not_need_may_be_missing(
     assert fast_lab.running() == {"web": "v2"}
 
 
+@pytest.mark.long
 def test_a_clone_repairs_without_the_folder_and_the_record_still_has_it(fast_lab):
     ada = _start(fast_lab)
     ada.must(UP)
@@ -126,6 +134,7 @@ def test_a_clone_repairs_without_the_folder_and_the_record_still_has_it(fast_lab
     assert fast_lab.running() == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_a_folder_with_only_its_placeholder_is_refused_until_it_is_excluded(fast_lab):
     ada = _start(fast_lab, "other/.a")
     ada.write("web/dist/.gitignore", "*\n!.gitignore\n")
@@ -142,6 +151,7 @@ def test_a_folder_with_only_its_placeholder_is_refused_until_it_is_excluded(fast
     runner.must(UP)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("line", ["uploads/*", "uploads/**"])
 def test_a_folder_whose_content_is_excluded_may_be_missing(fast_lab, line):
     ada = _start(fast_lab, "uploads/a.png")
@@ -181,6 +191,7 @@ def test_an_empty_submodule_is_refused_until_it_is_fetched(
     runner_without_theme.must(UP)
 
 
+@pytest.mark.long
 def test_an_empty_submodule_may_be_excluded(runner_without_theme):
     _add_advised_line(runner_without_theme.run(UP))
 
@@ -193,6 +204,7 @@ def test_an_empty_submodule_that_is_not_copied_is_harmless(runner_without_theme)
     runner_without_theme.must(UP)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "mount", ["./web/theme:/theme", "./web/theme:/theme:ro", "./web:/web:ro"]
 )

@@ -253,7 +253,8 @@ def test_a_suspended_job_is_healthy_and_runs_with_the_fix(fast_lab, changes):
     assert team.migrations == ["v1", "v2", "v3"]
 
 
-@pytest.mark.parametrize("machine", [long("ada"), "runner"])
+@pytest.mark.long
+@pytest.mark.parametrize("machine", ["ada", "runner"])
 def test_a_registry_that_refuses_a_refresh_causes_no_restart(fast_lab, machine):
     ada = fast_lab.start({"web": WEB})
     ada.release("v1")
@@ -269,6 +270,7 @@ def test_a_registry_that_refuses_a_refresh_causes_no_restart(fast_lab, machine):
     assert (fast_lab.specs(), fast_lab.tasks("notes_web")) == before
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_new", [True, False])
 def test_keeping_images_suspends_a_new_job_and_a_job_without_a_job_mode(
     fast_lab, is_new
@@ -290,6 +292,7 @@ def test_keeping_images_suspends_a_new_job_and_a_job_without_a_job_mode(
     assert team.migrations == ["v3"]
 
 
+@pytest.mark.long
 def test_a_new_service_keeps_the_image_of_the_build_that_it_shares(fast_lab):
     team = Team(fast_lab)
     team.edit("web", image="app")
@@ -315,6 +318,7 @@ def test_keeping_images_does_not_undo_an_interrupted_rollback(fast_lab):
     assert fast_lab.running()["web"] == "v1"
 
 
+@pytest.mark.long
 def test_a_new_job_with_a_pulled_image_stays_suspended(fast_lab):
     team = one_source.start_released(fast_lab, "v1")
     team.edit(
@@ -329,6 +333,7 @@ def test_a_new_job_with_a_pulled_image_stays_suspended(fast_lab):
     assert team.migrations == []
 
 
+@pytest.mark.long
 def test_a_suspended_job_runs_as_advised_and_its_release_can_be_rolled_back(fast_lab):
     team = Team(fast_lab, web=WEB | {"build": ".", "depends_on": ["migrate"]})
     team.edit("worker", depends_on=["migrate"])
@@ -345,6 +350,7 @@ def test_a_suspended_job_runs_as_advised_and_its_release_can_be_rolled_back(fast
     assert (team.migrations[-2:], team.serving()) == (["v3", "v2"], {"v1"})
 
 
+@pytest.mark.long
 def test_a_server_that_never_restarts_is_not_suspended(fast_lab):
     update = {"order": "start-first", "monitor": "1s"}
     ada = fast_lab.start(
@@ -359,6 +365,7 @@ def test_a_server_that_never_restarts_is_not_suspended(fast_lab):
     assert fast_lab.tasks("notes_web")
 
 
+@pytest.mark.long
 def test_a_new_pulled_service_does_not_start_without_its_failed_job(fast_lab):
     team = one_source.start_released(fast_lab, "v1")
     team.edit("mailer", image="app:2", depends_on=["migrate"], deploy=FAST)

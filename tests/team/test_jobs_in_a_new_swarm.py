@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from tests import variations
 from tests.team import ahead, one_source, outages, runbooks, test_jobs
 from tests.team.data_story import UP
 from tests.team.lab import WEB
@@ -67,31 +68,29 @@ def _take_step(team, step):
 
 @pytest.mark.parametrize(
     ("steps", "migrations"),
-    [
-        ("failed build", ["v1"]),
-        ("failed repair", ["v1"]),
-        ("killed up", []),
-        ("killed up, plain failed build", []),
-        ("killed up, continued failed build", []),
-        ("plain failed build, fix", ["v3"]),
-        ("up, repair", []),
-        ("up, repair, fix", ["v3"]),
-        *(
-            pytest.param(steps, [], marks=pytest.mark.long)
-            for steps in (
-                "up, failed repair",
-                "up, failed build",
-                "up, repair, failed build",
-                "failed repair, up",
-                "failed repair, plain up",
-                "plain up, repair",
-                "plain up, failed repair",
-                "killed up, failed build",
-                "killed up, job ends, failed build",
-                "killed up, plain failed build, failed build",
-            )
-        ),
-    ],
+    variations.first(
+        [
+            ("failed build", ["v1"]),
+            ("killed up", []),
+            ("up, repair", []),
+            ("failed repair", ["v1"]),
+            ("killed up, plain failed build", []),
+            ("killed up, continued failed build", []),
+            ("plain failed build, fix", ["v3"]),
+            ("up, repair, fix", ["v3"]),
+            ("up, failed repair", []),
+            ("up, failed build", []),
+            ("up, repair, failed build", []),
+            ("failed repair, up", []),
+            ("failed repair, plain up", []),
+            ("plain up, repair", []),
+            ("plain up, failed repair", []),
+            ("killed up, failed build", []),
+            ("killed up, job ends, failed build", []),
+            ("killed up, plain failed build, failed build", []),
+        ],
+        3,
+    ),
 )
 def test_a_migration_runs_unless_a_newer_migration_may_have_run(
     fast_lab, hosts, steps, migrations
@@ -109,6 +108,7 @@ def test_a_migration_runs_unless_a_newer_migration_may_have_run(
     assert (WARNING in runbook.result.text) == (not migrations)
 
 
+@pytest.mark.long
 def test_plain_pulumi_does_not_hide_a_killed_migration_on_a_dead_manager(
     fast_lab, hosts
 ):
@@ -125,7 +125,7 @@ def test_plain_pulumi_does_not_hide_a_killed_migration_on_a_dead_manager(
     assert team.migrations == []
 
 
-@pytest.mark.parametrize("is_needed", [False, True])
+@pytest.mark.parametrize("is_needed", variations.first([False, True]))
 def test_the_advised_command_runs_a_skipped_job(fast_lab, hosts, is_needed):
     worker = {"build": ".", "command": ["work"], "depends_on": ["migrate"]}
     team = release(fast_lab, worker=worker)
@@ -152,6 +152,7 @@ def test_the_advised_command_runs_a_skipped_job(fast_lab, hosts, is_needed):
     assert team.migrations == ["v1"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("deploy", "warnings", "migrations"),
     [
@@ -175,6 +176,7 @@ def test_the_warning_is_true_for_a_job_whose_replicas_cannot_change(
     assert all(warning in runbook.result.text for warning in warnings)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("failing", ["manager", "db"])
 def test_a_migration_runs_at_the_second_attempt(fast_lab, hosts, failing):
     team = release(fast_lab)
@@ -192,6 +194,7 @@ def test_a_migration_runs_at_the_second_attempt(fast_lab, hosts, failing):
     assert team.migrations == ["v1", "v1"]
 
 
+@pytest.mark.long
 def test_an_unchanged_pulled_job_runs_after_an_update_has_skipped_it(fast_lab, hosts):
     team = release(fast_lab, migrate=dict(PULLED))
     fail_database(team, UP)
@@ -202,7 +205,7 @@ def test_an_unchanged_pulled_job_runs_after_an_update_has_skipped_it(fast_lab, h
     assert len(team.migrations) == 1
 
 
-@pytest.mark.parametrize("is_plain", [False, True])
+@pytest.mark.parametrize("is_plain", variations.first([False, True]))
 def test_an_older_mounted_migration_does_not_run(fast_lab, hosts, is_plain):
     job = {**PULLED, "volumes": ["./schema.sql:/schema.sql:ro"]}
     ada = fast_lab.start({"migrate": job | {"restart": "no"}}, {"schema.sql": "v1"})
@@ -219,6 +222,7 @@ def test_an_older_mounted_migration_does_not_run(fast_lab, hosts, is_plain):
     assert runs == []
 
 
+@pytest.mark.long
 def test_a_failed_repair_keeps_the_record_of_a_killed_migration(fast_lab, hosts):
     team = release(fast_lab)
     team.commit("v2")
@@ -233,6 +237,7 @@ def test_a_failed_repair_keeps_the_record_of_a_killed_migration(fast_lab, hosts)
     assert team.migrations == []
 
 
+@pytest.mark.long
 def test_a_migration_with_an_older_secret_value_does_not_run(fast_lab, hosts):
     job = {**PULLED, "env_file": ["flyway.conf"], "restart": "no"}
     ada = fast_lab.start({"migrate": job}, {"flyway.conf": "TARGET=41\n"})
@@ -251,6 +256,7 @@ def test_a_migration_with_an_older_secret_value_does_not_run(fast_lab, hosts):
     assert runs == []
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_plain", [False, True])
 def test_an_older_image_of_a_moved_tag_does_not_run(fast_lab, hosts, is_plain):
     team = one_source.Team(fast_lab, migrate=dict(PULLED))
@@ -267,7 +273,7 @@ def test_an_older_image_of_a_moved_tag_does_not_run(fast_lab, hosts, is_plain):
     assert team.migrations == []
 
 
-@pytest.mark.parametrize("is_killed", [False, True])
+@pytest.mark.parametrize("is_killed", variations.first([False, True]))
 def test_an_older_script_does_not_run_after_a_newer_script_has_succeeded(
     fast_lab, hosts, is_killed
 ):
@@ -285,6 +291,7 @@ def test_an_older_script_does_not_run_after_a_newer_script_has_succeeded(
     assert len(runs) == 1
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_lost", [False, True])
 def test_the_second_script_does_not_run_after_the_third(fast_lab, hosts, is_lost):
     def edit(ada, services):
@@ -306,6 +313,7 @@ def test_the_second_script_does_not_run_after_the_third(fast_lab, hosts, is_lost
     assert runs == []
 
 
+@pytest.mark.long
 def test_an_older_command_with_a_secret_does_not_run(fast_lab, hosts):
     job = {**PULLED, "command": ["migrate", "-password=${PASSWORD}", "-target=41"]}
     after_job = {"migrate": {"condition": "service_completed_successfully"}}
@@ -325,6 +333,7 @@ def test_an_older_command_with_a_secret_does_not_run(fast_lab, hosts):
     assert runs == []
 
 
+@pytest.mark.long
 def test_a_newer_script_runs_if_its_commit_is_checked_out(fast_lab, hosts):
     def edit(ada, services):
         edit_schema(ada, services)
@@ -338,6 +347,7 @@ def test_a_newer_script_runs_if_its_commit_is_checked_out(fast_lab, hosts):
     assert len(runs) == 1
 
 
+@pytest.mark.long
 def test_a_variable_of_a_killed_update_is_not_mixed_with_older_services(
     fast_lab, hosts
 ):
@@ -353,6 +363,7 @@ def test_a_variable_of_a_killed_update_is_not_mixed_with_older_services(
     assert fast_lab.tasks("notes_api")
 
 
+@pytest.mark.long
 def test_a_rollback_keeps_the_record_of_a_killed_migration(fast_lab, hosts):
     team = one_source.Team(fast_lab, migrate=dict(PULLED))
     team.ada.write("schema.sql", "v1")

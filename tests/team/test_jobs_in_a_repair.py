@@ -6,6 +6,7 @@ import re
 import pytest
 
 from azure_swarm.engine_api import Service, one_off_jobs
+from tests import variations
 from tests.team import one_source, test_jobs, test_one_application, test_routes
 from tests.team.data_story import UP
 from tests.team.lab import WEB
@@ -35,7 +36,7 @@ def _read_services(checkout):
     return json.loads((checkout.folder / "compose.yaml").read_text())["services"]
 
 
-@pytest.mark.parametrize("is_killed", [False, True])
+@pytest.mark.parametrize("is_killed", variations.first([False, True]))
 def test_a_repair_of_the_same_swarm_skips_the_older_script(fast_lab, is_killed):
     ada = stop_at_web(fast_lab, edit_schema, is_killed)
     ada.write("schema.sql", "v1")
@@ -46,7 +47,9 @@ def test_a_repair_of_the_same_swarm_skips_the_older_script(fast_lab, is_killed):
 
 
 @pytest.mark.parametrize(
-    "edit", [{"environment": {"DB": "new"}}, {"mem_limit": "64M"}], ids=str
+    "edit",
+    variations.first([{"environment": {"DB": "new"}}, {"mem_limit": "64M"}]),
+    ids=str,
 )
 def test_a_repair_runs_a_job_whose_edit_undoes_nothing(fast_lab, edit):
     def edit_first(ada, services):
@@ -64,6 +67,7 @@ def test_a_repair_runs_a_job_whose_edit_undoes_nothing(fast_lab, edit):
     assert len(runs) == 1
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_plain", [False, True])
 def test_a_repair_runs_the_fix_of_a_failed_job(fast_lab, is_plain):
     team = one_source.Team(fast_lab, migrate=dict(PULLED))
@@ -80,6 +84,7 @@ def test_a_repair_runs_the_fix_of_a_failed_job(fast_lab, is_plain):
     assert len(team.migrations) == 1
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("login", ["guest", "${PASSWORD}"])
 def test_a_repair_runs_a_script_that_a_failed_update_has_skipped(fast_lab, login):
     team = release(fast_lab, migrate=dict(PULLED))
@@ -96,6 +101,7 @@ def test_a_repair_runs_a_script_that_a_failed_update_has_skipped(fast_lab, login
     assert len(team.migrations) == 1
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("command", "script"),
     [(test_jobs.WITH_EDITS, "v1"), (UP, "v3"), (f"pulumi {test_jobs.PLAIN_UP}", "v3")],
@@ -118,6 +124,7 @@ def test_another_failure_does_not_hide_the_script_of_a_killed_update(
     assert runs == []
 
 
+@pytest.mark.long
 def test_a_repair_skips_the_older_external_config_after_a_killed_update(fast_lab):
     async def create_configs():
         machines = fast_lab.machines["dev"]
@@ -152,6 +159,7 @@ def test_a_repair_skips_the_older_external_config_after_a_killed_update(fast_lab
     assert runs == []
 
 
+@pytest.mark.long
 def test_a_repeated_repair_accepts_equal_values_with_a_secret(fast_lab):
     def compose(host, **others):
         job = {"environment": {"URL": f"${{PASSWORD}}@{host}"}, "configs": ["login"]}
@@ -189,6 +197,7 @@ def test_the_advice_after_a_failed_promotion_names_its_release(fast_lab):
     assert (team.migrations, team.serving("prod")) == (["v2"], {"v2"})
 
 
+@pytest.mark.long
 def test_the_advice_after_a_failed_build_does_not_promote_an_older_release(fast_lab):
     team = one_source.start_promoted(fast_lab, "v1")
     team.commit("v2")
@@ -204,6 +213,7 @@ def test_the_advice_after_a_failed_build_does_not_promote_an_older_release(fast_
     assert (team.migrations, team.serving("prod")) == (["v2"], {"v2"})
 
 
+@pytest.mark.long
 def test_the_advice_after_a_killed_build_does_not_deploy_the_older_release(fast_lab):
     team = one_source.start_promoted(fast_lab, "v1")
     team.commit("v2")
@@ -218,6 +228,7 @@ def test_the_advice_after_a_killed_build_does_not_deploy_the_older_release(fast_
     assert (team.migrations, team.serving("prod")) == (["v2"], {"v2"})
 
 
+@pytest.mark.long
 def test_a_declined_or_refused_build_leaves_the_promotion_complete(fast_lab):
     team = one_source.start_promoted(fast_lab, "v1")
     team.commit("v2")
@@ -230,6 +241,7 @@ def test_a_declined_or_refused_build_leaves_the_promotion_complete(fast_lab):
     assert team.serving("prod") == {"v1"}
 
 
+@pytest.mark.long
 def test_pulumis_own_variable_approves_a_verbose_build(fast_lab):
     team = one_source.start_promoted(fast_lab, "v1")
     team.commit("v2")
@@ -240,6 +252,7 @@ def test_pulumis_own_variable_approves_a_verbose_build(fast_lab):
     assert team.serving("prod") == {"v2"}
 
 
+@pytest.mark.long
 def test_the_warning_of_a_kept_port_advises_the_failed_build(fast_lab):
     web = test_routes.site("web") | {"build": ".", "depends_on": _AFTER_JOB}
     team = one_source.Team(fast_lab, stacks=one_source.STACKS, web=web)
@@ -256,6 +269,7 @@ def test_the_warning_of_a_kept_port_advises_the_failed_build(fast_lab):
     assert "The port changes when 'azure-swarm up --build" in repair.text
 
 
+@pytest.mark.long
 def test_the_advice_for_one_application_deploys_no_other_application(lab):
     ada, blog = test_one_application.start(lab)
     web = test_one_application.SITE | {"depends_on": _AFTER_JOB}
@@ -273,6 +287,7 @@ def test_the_advice_for_one_application_deploys_no_other_application(lab):
     assert (runs, lab.running()["blog_web"]) == (["v2"], "b1")
 
 
+@pytest.mark.long
 def test_a_skipped_job_does_not_affect_its_namesake_in_another_cluster(fast_lab):
     job = {"build": "web", "command": ["migrate"], "environment": {"SITE": "${SITE}"}}
     web = WEB | {"depends_on": _AFTER_JOB}
@@ -287,6 +302,7 @@ def test_a_skipped_job_does_not_affect_its_namesake_in_another_cluster(fast_lab)
     assert "notes_migrate: mode" not in ada.must(test_jobs.KEEP_IMAGES).text
 
 
+@pytest.mark.long
 def test_a_rollback_disables_a_job_that_a_move_of_the_data_disk_would_run(fast_lab):
     migrate = WEB | {"command": ["migrate"], "volumes": ["static:/static"]}
     services = {"web": WEB | {"depends_on": _AFTER_JOB}, "migrate": migrate}

@@ -2,6 +2,8 @@
 
 import re
 
+import pytest
+
 from tests import checkout
 from tests.team.data_story import Story, service
 from tests.team.lab import FAST, WEB
@@ -9,6 +11,7 @@ from tests.team.lab import FAST, WEB
 _BUILT = {"build": "web", "deploy": FAST}
 
 
+@pytest.mark.long
 def test_init_and_the_preview_warn_once_of_an_inherited_health_check(fast_lab):
     dockerfile = "FROM scratch\nHEALTHCHECK CMD curl localhost:8000\n"
     services = {"web": _BUILT, "worker": {**_BUILT, "command": "celery worker"}}
@@ -30,6 +33,7 @@ def test_a_deployed_mount_with_pwd_stays_until_a_relative_path_copies_it(fast_la
         assert "notes_folder.srv.pg" in story.up(db=service("./srv/pg:/data"))
 
 
+@pytest.mark.long
 def test_a_failed_build_with_additional_contexts_names_the_docker_version(lab):
     build = {"context": "api", "additional_contexts": {"lib": "web"}}
     ada = lab.start({"web": _BUILT})
@@ -44,6 +48,7 @@ def test_a_failed_build_with_additional_contexts_names_the_docker_version(lab):
     }
 
 
+@pytest.mark.long
 def test_the_manuals_command_keeps_the_plus_of_a_phone_number(lab):
     page = (checkout.ROOT / "docs/secrets.md").read_text()
     command = re.search(r"pulumi (config set .* variables\.DOMAIN)", page)[1]

@@ -8,6 +8,7 @@ from azure_swarm import boot
 from azure_swarm.boot import host_names
 from azure_swarm.components.host import machine
 from azure_swarm.sandbox import arm, store, topology
+from tests import variations
 from tests.team import notes, outages, own_programs, released_version, runbooks
 from tests.team.lab import FAST
 from tests.team.model import kills
@@ -112,6 +113,7 @@ def test_resized_machines_of_every_kind_are_replaced_and_the_preview_says_why(de
     team.assert_settled()
 
 
+@pytest.mark.long
 def test_an_adopted_size_keeps_the_host_and_the_first_size_replaces_it(deploy):
     team = deploy()
     names = team.names
@@ -168,6 +170,7 @@ def test_an_identity_without_consent_leaves_the_metadata_service_closed(deploy):
     assert "Containers cannot" not in team.up(metadataForContainers="true")
 
 
+@pytest.mark.long
 def test_what_a_policy_adds_stays_and_a_manual_change_is_reverted(deploy):
     team = deploy(hostIdentity=_SHOP)
     tags = team.read("tags")["manager-0"] | {"costCenter": "7"}
@@ -187,6 +190,7 @@ def test_what_a_policy_adds_stays_and_a_manual_change_is_reverted(deploy):
     assert team.read("identity.type")["manager-0"] == both["type"]
 
 
+@pytest.mark.long
 def test_a_detached_identity_returns_beside_that_of_a_policy(deploy):
     team = deploy(hostIdentity=_SHOP)
     identity = {"type": "UserAssigned", "userAssignedIdentities": [_POLICY]}
@@ -218,12 +222,9 @@ pulumi.runtime.register_resource_transform(change)
 """
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
-    "code",
-    [
-        pytest.param(_TRANSFORM, id="transform"),
-        pytest.param(_TRANSFORMATION, id="transformation", marks=pytest.mark.long),
-    ],
+    "code", [_TRANSFORM, _TRANSFORMATION], ids=["transform", "transformation"]
 )
 def test_a_transformed_machine_stays_until_somebody_resizes_it(lab, code):
     program = own_programs.Program(
@@ -261,7 +262,9 @@ def _rebuild(team, host):
     return team.list_replaced(names)
 
 
-@pytest.mark.parametrize("host", ["manager-0", "net-jump", "registry"])
+@pytest.mark.parametrize(
+    "host", variations.first(["manager-0", "net-jump", "registry"])
+)
 def test_the_manual_rebuilds_one_host_again_and_again(deploy, monkeypatch, host):
     team = deploy(registryKind="blob")
     outages.Outages(team.lab, monkeypatch)
@@ -270,6 +273,7 @@ def test_the_manual_rebuilds_one_host_again_and_again(deploy, monkeypatch, host)
     assert _rebuild(team, host) == [host]
 
 
+@pytest.mark.long
 def test_one_application_is_released_after_a_rebuild(lab, monkeypatch):
     team = Team(lab, monkeypatch)
     team.up(replaceHosts=[team.names["net-jump"]])
@@ -278,6 +282,7 @@ def test_one_application_is_released_after_a_rebuild(lab, monkeypatch):
     team.ada.must("up notes --yes")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("host", ["worker-0", "manager-0"])
 def test_the_manual_rebuilds_an_unreachable_host(deploy, monkeypatch, host):
     team = deploy(managers="3", workers="1")
@@ -288,6 +293,7 @@ def test_the_manual_rebuilds_an_unreachable_host(deploy, monkeypatch, host):
     assert _rebuild(team, host) == [host]
 
 
+@pytest.mark.long
 def test_the_preview_of_a_rebuild_does_not_call_a_stopped_machine_deleted(
     deploy, monkeypatch
 ):
@@ -305,7 +311,9 @@ def test_the_preview_of_a_rebuild_does_not_call_a_stopped_machine_deleted(
     assert f"{name}-settings" not in preview + team.up()
 
 
-@pytest.mark.parametrize("nodes", [1, 2], ids=["before-the-join", "after-the-join"])
+@pytest.mark.parametrize(
+    "nodes", variations.first([2, 1]), ids=["after-the-join", "before-the-join"]
+)
 def test_a_killed_replacement_continues_with_the_same_machine(deploy, nodes):
     team = deploy()
     team.resize()

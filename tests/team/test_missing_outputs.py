@@ -5,6 +5,7 @@ import re
 import pytest
 
 from azure_swarm.engine_api import Service
+from tests import variations
 from tests.team.lab import FAST, WEB
 
 _PROGRAM = """
@@ -45,7 +46,8 @@ def read_variables(lab):
 
 
 @pytest.mark.parametrize(
-    ("before", "path"), [(_GIVEN, "/x"), ('"db.example.org"', "/x?sslmode=require")]
+    ("before", "path"),
+    variations.first([(_GIVEN, "/x"), ('"db.example.org"', "/x?sslmode=require")]),
 )
 def test_a_lost_value_is_refused_despite_a_default_until_it_is_meant(
     fast_lab, before, path
@@ -66,6 +68,7 @@ def test_a_lost_value_is_refused_despite_a_default_until_it_is_meant(
     assert read_variables(fast_lab) == [f"URL=pg://db{path}"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("section", "source"),
     [
@@ -93,6 +96,7 @@ def test_an_output_that_never_had_a_value_blocks_no_release(fast_lab):
     assert read_variables(fast_lab) == ["A=", "B=db"]
 
 
+@pytest.mark.long
 def test_an_unknown_value_is_not_missing_and_announces_no_certain_restart(lab):
     ada = start(lab, _ACCOUNT % "a", {"environment": {"BLOB": "${HOST:?}"}})
     before = lab.specs("dev")["notes_api"]
@@ -106,6 +110,7 @@ def test_an_unknown_value_is_not_missing_and_announces_no_certain_restart(lab):
     assert lab.specs("dev")["notes_api"] == before
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("value", "garbled", "meant"),
     [("10485760.0", "1.048576e+07", "10485760"), ('["a"]', "['a']", '["a"]')],

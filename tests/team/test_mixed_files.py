@@ -47,6 +47,7 @@ def test_after_ctrl_c_the_new_code_keeps_its_variables(lab):
     assert ahead.read_variables(lab) == {"API_KEY": "second-key", "DATABASE_HOST": "db"}
 
 
+@pytest.mark.long
 def test_after_a_failed_plain_update_the_new_code_keeps_its_command(lab):
     services = {"web": WEB | {"depends_on": ["worker"]}, "worker": WORKER}
     ada = lab.start(services)

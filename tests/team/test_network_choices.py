@@ -5,6 +5,7 @@ import re
 import pytest
 
 from azure_swarm.arm import catalogue
+from tests import variations
 from tests.team import checkouts
 
 _UP = "up -s dev --yes --skip-preview"
@@ -102,7 +103,7 @@ class Program:
 
 @pytest.mark.parametrize(
     ("first", "second"),
-    [(_PLAIN_SUBNET, "subnet.id"), ("subnet.id", _PLAIN_SUBNET)],
+    variations.first([(_PLAIN_SUBNET, "subnet.id"), ("subnet.id", _PLAIN_SUBNET)]),
     ids=["plain first", "output first"],
 )
 def test_the_same_subnet_in_another_form_changes_nothing(fast_lab, first, second):
@@ -175,6 +176,7 @@ def test_another_range_of_an_existing_subnet_is_refused_before_the_first_vm(fast
     assert "firewall blocks" in program.up("subnet_id=subnet.id")
 
 
+@pytest.mark.long
 def test_the_verdict_says_that_it_probed_through_the_hosts(fast_lab):
     program = Program(fast_lab)
     program.up(_PRIVATE)
@@ -185,6 +187,7 @@ def test_the_verdict_says_that_it_probed_through_the_hosts(fast_lab):
     assert "The probes went through the hosts" in text
 
 
+@pytest.mark.long
 def test_new_clients_keep_the_private_address_and_an_overlap_is_only_a_warning(
     fast_lab,
 ):
@@ -218,6 +221,7 @@ def test_a_new_stack_takes_the_configured_region_and_keeps_it(fast_lab):
     )
 
 
+@pytest.mark.long
 def test_an_older_version_warns_and_raising_it_moves_nothing(fast_lab):
     program = Program(fast_lab)
     program.configure("eastus2")
@@ -233,6 +237,7 @@ def test_an_older_version_warns_and_raising_it_moves_nothing(fast_lab):
     assert program.list_regions() == set()
 
 
+@pytest.mark.long
 def test_the_program_overrides_the_configured_region(fast_lab):
     program = Program(fast_lab)
     program.configure("eastus2")
@@ -243,6 +248,7 @@ def test_the_program_overrides_the_configured_region(fast_lab):
     assert program.list_regions() == {"swedencentral"}
 
 
+@pytest.mark.long
 def test_only_the_first_deployment_warns_of_an_existing_subnets_route(fast_lab):
     program = Program(fast_lab)
 
@@ -265,6 +271,7 @@ def _use_provider(monkeypatch, options="providers=[provider]"):
     monkeypatch.setitem(globals(), "_PROGRAM", changed)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "options", ["providers=[provider]", "provider=provider", "parent=outer"]
 )
@@ -285,6 +292,7 @@ def test_a_new_network_does_not_ignore_the_region_of_its_provider(
     assert "from its provider" not in deployed
 
 
+@pytest.mark.long
 def test_an_older_version_and_a_deployed_network_only_warn_of_their_provider(
     fast_lab, monkeypatch
 ):

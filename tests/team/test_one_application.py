@@ -330,6 +330,7 @@ def test_only_a_completely_deployed_application_can_be_chosen(fast_lab):
     assert "The last full update failed" in refuse(ada)
 
 
+@pytest.mark.long
 def test_a_release_records_the_commit_of_a_sibling_repository(fast_lab):
     ada, blog = start(fast_lab)
     commit = blog.commit()
@@ -360,6 +361,7 @@ def test_a_record_without_the_commits_of_applications_opens():
     assert opened.releases[0].get_origin("notes").commit == "abc"
 
 
+@pytest.mark.long
 def test_another_repository_proposes_a_digest(fast_lab, tmp_path):
     section = "docs/applications.md#deploy-an-application-from-another-repository"
     image = "registry.example.org/blog"

@@ -41,6 +41,7 @@ def test_another_machine_rebuilds_an_image_that_the_registry_has_lost(kind, requ
     assert lab.registries.find_digest(Service(lab.specs()["notes_web"]).image)
 
 
+@pytest.mark.long
 def test_a_clone_finds_the_backend_that_the_first_up_recorded(fast_lab):
     ada = fast_lab.start({"web": WEB}, stacks=())
     ada.variables["PULUMI_BACKEND_URL"] = "azblob://pulumi?storage_account=team"

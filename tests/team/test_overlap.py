@@ -7,7 +7,7 @@ from unittest import mock
 import pytest
 import yaml
 
-from tests import manual
+from tests import manual, variations
 from tests.doubles import memory_tasks
 from tests.team import notes
 from tests.team.lab import FAST
@@ -78,7 +78,7 @@ def test_the_lines_of_the_preview_end_the_downtime(fast_lab, keys):
 
 
 @pytest.mark.parametrize(
-    "heading", ["Lose no request", "Release a service with uploads"]
+    "heading", variations.first(["Release a service with uploads", "Lose no request"])
 )
 def test_the_steps_of_the_manual_keep_the_uploads_and_end_the_downtime(
     fast_lab, heading
@@ -117,6 +117,7 @@ def test_the_preview_suggests_no_overlap_for_a_database_or_after_a_refusal(fast_
     assert "overlap" not in preview
 
 
+@pytest.mark.long
 def test_the_preview_announces_the_stop_for_a_copy_despite_consent(fast_lab):
     site = SITE | {"deploy": FAST | {"labels": {"azure-swarm.overlap": "true"}}}
     ada = fast_lab.start({"web": site}, volumes=notes.VOLUMES)

@@ -16,7 +16,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import passwords
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
 from azure_swarm.providers.swarm.volumes.host_disk import HostDisk
-from tests import manual, ports
+from tests import manual, ports, variations
 from tests.doubles import local_databases, memory_volumes
 from tests.team import lab as labs
 from tests.team.data_story import PGDATA, Story, service
@@ -219,6 +219,7 @@ def test_the_procedure_of_the_manual_changes_a_stored_env_file(fast_lab, postgre
     assert fast_lab.running()["web"] == "v1"
 
 
+@pytest.mark.long
 def test_the_first_preview_of_the_manual_leaves_out_an_unreleased_command(
     fast_lab, postgres
 ):
@@ -251,6 +252,7 @@ def test_a_password_that_changes_only_in_the_client_is_named(fast_lab, postgres)
     assert "locked out" not in team.up()
 
 
+@pytest.mark.long
 def test_a_rollback_names_a_config_that_loses_the_password(fast_lab, postgres):
     def configure(password):
         return {"configs": {"settings": {"content": f"password: {password}"}}}
@@ -269,6 +271,7 @@ def test_a_rollback_names_a_config_that_loses_the_password(fast_lab, postgres):
     assert "The password in notes_web (/settings) changes" in rollback
 
 
+@pytest.mark.long
 def test_the_refusal_names_an_update_that_works_after_a_failed_release(
     fast_lab, postgres
 ):
@@ -286,6 +289,7 @@ def test_the_refusal_names_an_update_that_works_after_a_failed_release(
     assert fast_lab.running()["web"] == "v1"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "web",
     [service(env_file=[".env"]), service(environment={"URL": "${URL}"})],
@@ -311,6 +315,7 @@ def test_a_url_that_keeps_the_old_password_is_named_first(fast_lab, postgres, we
     assert _OLD not in str(fast_lab.specs()["notes_web"])
 
 
+@pytest.mark.long
 def test_databases_with_one_password_are_not_each_others_clients(fast_lab, postgres):
     fixed = _postgres("third", POSTGRES_PASSWORD=_OLD)
     team = _Team(fast_lab, postgres, db=_postgres(), db2=_postgres("other"), db3=fixed)
@@ -326,6 +331,7 @@ def _close_default_port(server, variable):
         yield
 
 
+@pytest.mark.long
 def test_postgres_is_checked_and_changed_on_its_own_port(fast_lab, postgres):
     database = _postgres() | {"command": f"-p {postgres.port}"}
     team = _Team(fast_lab, postgres, db=database, web=_client())
@@ -367,6 +373,7 @@ def test_a_secret_file_is_checked_and_may_replace_the_variable(fast_lab, postgre
     assert team.list_lockouts() == ""
 
 
+@pytest.mark.long
 def test_a_config_with_the_password_in_a_url_is_refused(fast_lab, postgres):
     def write(password):
         url = f"url: postgres://postgres:{urllib.parse.quote(password)}@db"
@@ -380,6 +387,7 @@ def test_a_config_with_the_password_in_a_url_is_refused(fast_lab, postgres):
     assert "notes_web would be locked out" in team.refuse()
 
 
+@pytest.mark.long
 def test_a_password_that_no_other_service_gets_only_warns(fast_lab, postgres):
     team = _Team(fast_lab, postgres, db=_postgres(), web=_client("other"))
     team.store("postgres")
@@ -402,6 +410,7 @@ def _deploy_with_blog(lab, postgres):
     return team
 
 
+@pytest.mark.long
 def test_a_client_in_another_application_is_protected(fast_lab, postgres):
     team = _deploy_with_blog(fast_lab, postgres)
     team.store(_NEW)
@@ -409,6 +418,7 @@ def test_a_client_in_another_application_is_protected(fast_lab, postgres):
     assert "blog_web would be locked out" in team.refuse(_UNPREVIEWED)
 
 
+@pytest.mark.long
 def test_own_applications_share_the_check_of_the_manual(fast_lab, postgres):
     team = _Team(fast_lab, postgres, db=service())
     store = {"services": {"db": _postgres()}, "volumes": {"data": {}}}
@@ -457,6 +467,7 @@ def test_a_generated_password_is_checked_once_it_is_known(lab, postgres):
     assert "notes_web would be locked out" in team.refuse()
 
 
+@pytest.mark.long
 def test_a_promotion_to_a_stack_with_sites_is_refused_too(fast_lab, postgres):
     team = _Team(fast_lab, postgres, _SITES, db=_postgres(), web=_make_site())
     team.ada.set("test", variables={"DB_PASSWORD": _OLD}, **_SITES)
@@ -488,6 +499,7 @@ def test_a_preview_environment_is_checked_without_a_state(lab, postgres):
     team.ada.must("branch up pr-1")
 
 
+@pytest.mark.long
 def test_a_stopped_server_only_warns(fast_lab, postgres):
     team = _Team(fast_lab, postgres, db=_postgres(), web=_client())
     postgres.stop()
@@ -496,6 +508,7 @@ def test_a_stopped_server_only_warns(fast_lab, postgres):
     assert re.search(f"{_UNCHECKED}.*Connection refused", team.up())
 
 
+@pytest.mark.long
 def test_a_task_whose_health_check_has_not_passed_is_checked(fast_lab, postgres):
     team = _Team(fast_lab, postgres, db=_postgres(), web=_client())
     team.store(_NEW)
@@ -504,6 +517,7 @@ def test_a_task_whose_health_check_has_not_passed_is_checked(fast_lab, postgres)
         assert "would be locked out" in team.refuse("preview")
 
 
+@pytest.mark.long
 def test_a_server_that_trusts_everybody_proves_nothing(fast_lab, postgres):
     team = _Team(fast_lab, postgres, db=_postgres(), web=_client())
     postgres.start(_OLD, method="trust")
@@ -512,6 +526,7 @@ def test_a_server_that_trusts_everybody_proves_nothing(fast_lab, postgres):
     assert re.search(f"{_UNCHECKED}.*accepts any password", team.up())
 
 
+@pytest.mark.long
 def test_a_database_that_starts_on_a_new_empty_volume_is_not_checked(
     fast_lab, postgres
 ):
@@ -524,6 +539,7 @@ def test_a_database_that_starts_on_a_new_empty_volume_is_not_checked(
     assert "rejects" not in team.up()
 
 
+@pytest.mark.long
 def test_a_new_user_is_refused_until_it_exists(fast_lab, postgres):
     web = service(environment={"USER": "postgres", "PASSWORD": "${DB_PASSWORD}"})
     team = _Team(fast_lab, postgres, db=_postgres(), web=web)
@@ -540,7 +556,7 @@ def test_a_new_user_is_refused_until_it_exists(fast_lab, postgres):
     assert "rejects" not in team.up()
 
 
-@pytest.mark.parametrize("image", ["postgres:17", "postgres:17.9"])
+@pytest.mark.parametrize("image", variations.first(["postgres:17", "postgres:17.9"]))
 def test_a_rollback_does_not_bring_back_a_rejected_password(fast_lab, postgres, image):
     team = _Team(
         fast_lab, postgres, db=_postgres(POSTGRES_PASSWORD=_OLD), web=_client(_OLD)
@@ -559,6 +575,7 @@ def test_a_rollback_does_not_bring_back_a_rejected_password(fast_lab, postgres, 
     assert _OLD in str(fast_lab.specs()["notes_web"])
 
 
+@pytest.mark.long
 def test_a_rollback_names_a_service_that_keeps_the_current_password(fast_lab, postgres):
     services = {"web": _client("former"), "worker": _client(_OLD)}
     team = _Team(
@@ -569,6 +586,7 @@ def test_a_rollback_names_a_service_that_keeps_the_current_password(fast_lab, po
     assert "is still in notes_worker (URL)" in team.refuse("rollback --yes")
 
 
+@pytest.mark.long
 def test_restored_postgres_files_get_the_configured_password(fast_lab, postgres):
     team = _Team(
         fast_lab, postgres, {"variables": {"DB_PASSWORD": "new"}}, db=_postgres()
@@ -627,6 +645,7 @@ def test_mysql_accounts_change_with_the_printed_commands(fast_lab, mysql):
     assert "it's" not in mysql.log + "".join(team.logins)
 
 
+@pytest.mark.long
 def test_a_root_password_on_another_port_changes_after_the_warning(fast_lab, mysql):
     database = _mysql(
         MYSQL_USER="app", MYSQL_PASSWORD=_OLD, MYSQL_ROOT_PASSWORD="${DB_PASSWORD}"
@@ -647,6 +666,7 @@ def test_a_root_password_on_another_port_changes_after_the_warning(fast_lab, mys
     assert mysql.accepts("root", _NEW)
 
 
+@pytest.mark.long
 def test_restored_mysql_files_get_the_configured_passwords(fast_lab, mysql):
     database = _mysql(MYSQL_USER="app", MYSQL_PASSWORD=_OLD, MYSQL_ROOT_PASSWORD=_OLD)
     team = _Team(fast_lab, mysql, db=database)

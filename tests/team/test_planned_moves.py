@@ -65,6 +65,7 @@ def test_a_resize_waits_until_the_registry_has_the_image_again(story, monkeypatc
     assert old not in list_hosts(story.lab)
 
 
+@pytest.mark.long
 def test_a_refused_resize_can_be_reverted(story, monkeypatch):
     hosts = list_hosts(story.lab)
     tasks = story.lab.tasks("notes_db")
@@ -95,6 +96,7 @@ def test_plain_pulumi_keeps_the_old_host_although_it_continues_on_errors(
     assert lab.tasks("notes_db") == tasks
 
 
+@pytest.mark.long
 def test_another_image_in_the_same_update_needs_no_old_image(story, monkeypatch):
     old = story.volumes.mounted_on
     withdraw(story.lab, monkeypatch)
@@ -110,6 +112,7 @@ def test_another_image_in_the_same_update_needs_no_old_image(story, monkeypatch)
     assert old not in list_hosts(story.lab)
 
 
+@pytest.mark.long
 def test_a_refused_recover_leaves_the_disk_on_its_host_for_later_updates(
     story, monkeypatch
 ):
@@ -173,6 +176,7 @@ def test_the_old_host_stays_if_the_database_fails_on_the_new_host(story, monkeyp
     assert (list_hosts(lab), story.volumes.mounted_on) == (hosts, old)
 
 
+@pytest.mark.long
 def test_a_fix_for_the_new_host_completes_the_move(story):
     old = story.volumes.mounted_on
     story.lab.fails = lambda container: not container.get("Env")
@@ -185,6 +189,7 @@ def test_a_fix_for_the_new_host_completes_the_move(story):
     assert old not in list_hosts(story.lab)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("way", ["fix", "revert", "stop"])
 def test_a_repeated_update_keeps_the_old_host_while_the_database_fails(story, way):
     lab = story.lab
@@ -207,6 +212,7 @@ def test_a_repeated_update_keeps_the_old_host_while_the_database_fails(story, wa
     assert bool(lab.tasks("notes_db")) is (way != "stop")
 
 
+@pytest.mark.long
 def test_a_failing_database_does_not_keep_a_replaced_host_that_is_down(
     fast_lab, monkeypatch
 ):
@@ -225,6 +231,7 @@ def test_a_failing_database_does_not_keep_a_replaced_host_that_is_down(
     assert old not in list_hosts(fast_lab)
 
 
+@pytest.mark.long
 def test_a_move_does_not_wait_for_clients_of_a_paused_database(fast_lab, monkeypatch):
     web = service("uploads:/data", environment={"DB": "db"}, depends_on=["db"])
     db = service("data:/data", image=_GONE)

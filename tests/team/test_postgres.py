@@ -115,6 +115,7 @@ def test_an_upgrade_does_not_move_the_volume_away_from_pgdata(fast_lab):
     assert "outside every volume, because PGDATA is /pg" in refusal
 
 
+@pytest.mark.long
 def test_a_build_is_checked_by_its_base_image_and_by_its_result(fast_lab):
     story = Story(fast_lab, db=_make_database(16))
 

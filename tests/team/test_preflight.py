@@ -9,7 +9,7 @@ import pytest
 from azure_swarm.arm import catalogue
 from azure_swarm.operate import environments, projects
 from azure_swarm.providers.swarm.transport import azure_login, resource_manager
-from tests import checkout
+from tests import checkout, variations
 from tests.doubles import azure_cli, fake_pulumi, subscription
 from tests.team import notes
 from tests.team.lab import WEB
@@ -70,6 +70,7 @@ def newcomer(fast_lab):
     return Newcomer(fast_lab)
 
 
+@pytest.mark.long
 def test_a_program_that_needs_another_stack_gets_the_same_checks(newcomer):
     plain = newcomer.examine()
     newcomer.ada.write(
@@ -129,6 +130,7 @@ def test_a_ready_subscription_passes_with_the_operator_role(newcomer):
     assert newcomer.examine() == ({}, [])
 
 
+@pytest.mark.long
 def test_roles_on_an_existing_group_are_enough(newcomer, monkeypatch):
     group = f"{subscription.SCOPE}/resourceGroups/rg-apps"
     on_group = f"{group}/providers/Microsoft.Authorization/permissions"
@@ -156,6 +158,7 @@ def test_the_region_of_a_deployed_stack_overrides_its_settings():
     assert fake_pulumi.open_stack(fake_pulumi.FakePulumi()).region == "westeurope"
 
 
+@pytest.mark.long
 def test_the_printed_commands_fix_the_region_and_the_address(lab):
     newcomer = Newcomer(lab)
     newcomer.ada.must("pulumi stack init prod")
@@ -172,6 +175,7 @@ def test_the_printed_commands_fix_the_region_and_the_address(lab):
     )
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("roles", "settings", "lines"),
     [
@@ -200,15 +204,17 @@ def test_only_the_permissions_that_the_stack_needs_count(
 
 @pytest.mark.parametrize(
     ("limits", "overrides", "setting"),
-    [
-        ({"Dasv7": 10}, None, "managerSize Standard_D2as_v7"),
-        ({"Dasv6": 4, "Dasv7": 4}, None, "hostSizes.manager-2 Standard_D2as_v7"),
-        (
-            {"Dasv7": 10},
-            {"manager-1": "Standard_D4as_v5"},
-            "hostSizes.manager-1 Standard_D4as_v7",
-        ),
-    ],
+    variations.first(
+        [
+            ({"Dasv7": 10}, None, "managerSize Standard_D2as_v7"),
+            ({"Dasv6": 4, "Dasv7": 4}, None, "hostSizes.manager-2 Standard_D2as_v7"),
+            (
+                {"Dasv7": 10},
+                {"manager-1": "Standard_D4as_v5"},
+                "hostSizes.manager-1 Standard_D4as_v7",
+            ),
+        ]
+    ),
 )
 def test_the_printed_commands_choose_sizes_that_have_quota(
     newcomer, limits, overrides, setting
@@ -225,6 +231,7 @@ def test_the_printed_commands_choose_sizes_that_have_quota(
     assert newcomer.examine() == ({}, [])
 
 
+@pytest.mark.long
 def test_an_own_program_is_not_told_to_change_settings_that_it_ignores(newcomer):
     test_offers.install_quotas(newcomer.programs, Dasv7=10)
     newcomer.ada.write("deploy/__main__.py", "from azure_swarm import Cluster\n")
@@ -245,12 +252,14 @@ def test_facts_that_cannot_be_read_are_not_called_fine(newcomer):
     assert (len(results), set(results.values()), findings) == (6, {"not checked"}, [])
 
 
+@pytest.mark.long
 def test_an_empty_list_of_quotas_is_not_called_fine(newcomer):
     azure_cli.install(newcomer.programs, usages=[])
 
     assert newcomer.examine() == ({"quotas": "not checked"}, [])
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("status", "command"), [(0, "az login"), (403, "az role assignment create")]
 )
@@ -272,6 +281,7 @@ def test_a_failed_login_does_not_hide_local_obstacles(
     assert command in findings[-1]["command"]
 
 
+@pytest.mark.long
 def test_a_disabled_subscription_is_an_obstacle(newcomer):
     newcomer.azure.state = "Disabled"
 
@@ -280,6 +290,7 @@ def test_a_disabled_subscription_is_an_obstacle(newcomer):
     assert finding["what"].endswith("is in the state Disabled.")
 
 
+@pytest.mark.long
 def test_a_stack_in_another_backend_is_not_called_ready(lab):
     newcomer = Newcomer(lab)
     with (newcomer.ada.folder / "deploy/Pulumi.prod.yaml").open("a") as settings:

@@ -7,6 +7,7 @@ import pytest
 
 from azure_swarm import boot
 from azure_swarm.engine_api import Service
+from tests import variations
 from tests.doubles import memory_tasks
 from tests.team import released_version, starting_points
 from tests.team.lab import FAST, WEB
@@ -88,7 +89,7 @@ def assert_settled(person):
 
 @pytest.mark.parametrize(
     ("web", "wiki"),
-    [("broken", "v2"), ("typo", "v2"), ("v2", "broken")],
+    variations.first([("broken", "v2"), ("typo", "v2"), ("v2", "broken")]),
     ids=["failed service", "failed build", "other service failed"],
 )
 def test_a_failed_switch_to_https_keeps_the_site_on_port_80(fast_lab, web, wiki):
@@ -113,6 +114,7 @@ def test_a_failed_switch_to_https_keeps_the_site_on_port_80(fast_lab, web, wiki)
     assert_settled(ada)
 
 
+@pytest.mark.long
 def test_the_proxy_takes_port_80_when_no_task_has_it_any_more(fast_lab):
     """A node listens on an ingress port for as long as any task has that port."""
     ada = start(fast_lab, _PUBLISHED | {"deploy": FAST | {"replicas": 6}})
@@ -129,6 +131,7 @@ def test_the_proxy_takes_port_80_when_no_task_has_it_any_more(fast_lab):
     assert set(without_ports).isdisjoint(with_ports)
 
 
+@pytest.mark.long
 def test_a_new_proxy_in_host_mode_does_not_wait_for_tasks_without_the_port(fast_lab):
     ada = start(fast_lab, _PUBLISHED)
     port = {"target": 80, "published": 80, "mode": "host"}
@@ -162,6 +165,7 @@ def test_sites_do_not_open_the_closed_port_of_a_running_service(fast_lab):
     assert list_publishers(fast_lab) == ["sites_proxy"]
 
 
+@pytest.mark.long
 def test_certificates_are_requested_again_once_the_proxy_has_port_80(fast_lab):
     ada = start(fast_lab, _PUBLISHED)
     ada.compose({"web": make_site("web")})
@@ -174,6 +178,7 @@ def test_certificates_are_requested_again_once_the_proxy_has_port_80(fast_lab):
     assert "is down while the tasks of both services restart" in result.text
 
 
+@pytest.mark.long
 def test_turning_sites_off_does_not_require_the_path_of_the_proxy(fast_lab):
     ada = start(fast_lab, make_site("web"), sites="true", publicPorts=[80, 443])
     ada.compose({"web": _PUBLISHED})
@@ -190,12 +195,14 @@ def test_turning_sites_off_does_not_require_the_path_of_the_proxy(fast_lab):
 
 @pytest.mark.parametrize(
     ("old", "new", "meanwhile", "finally_"),
-    [
-        (None, "/new", {}, {"/new": "required"}),
-        ("/old", "/new", {"/old": "optional"}, {"/new": "required"}),
-        ("/old", None, {"/old": "optional"}, {}),
-    ],
-    ids=["added", "changed", "removed"],
+    variations.first(
+        [
+            ("/old", "/new", {"/old": "optional"}, {"/new": "required"}),
+            (None, "/new", {}, {"/new": "required"}),
+            ("/old", None, {"/old": "optional"}, {}),
+        ]
+    ),
+    ids=["changed", "added", "removed"],
 )
 def test_a_path_follows_its_service(fast_lab, old, new, meanwhile, finally_):
     ada = start(fast_lab, make_web(old), defaultsVersion=2)
@@ -213,6 +220,7 @@ def test_a_path_follows_its_service(fast_lab, old, new, meanwhile, finally_):
     assert_settled(ada)
 
 
+@pytest.mark.long
 def test_a_reverted_path_is_required_again(fast_lab):
     ada = start(fast_lab, make_web("/old"), defaultsVersion=2)
     ada.compose({"web": make_web("/new")})
@@ -225,6 +233,7 @@ def test_a_reverted_path_is_required_again(fast_lab):
     assert read_paths(fast_lab) == {"/old": "required"}
 
 
+@pytest.mark.long
 def test_a_rollback_does_not_require_the_path_of_the_newer_code(fast_lab):
     ada = start(fast_lab, make_web(None))
     ada.compose({"web": make_web("/new")})
@@ -236,6 +245,7 @@ def test_a_rollback_does_not_require_the_path_of_the_newer_code(fast_lab):
     assert read_paths(fast_lab) == {"/new": "optional"}
 
 
+@pytest.mark.long
 def test_a_port_keeps_its_path_if_its_new_service_fails(fast_lab):
     ada = start(fast_lab, make_web("/old"))
     ada.compose({"edge": make_web("/new") | {"build": "edge"}})
@@ -247,6 +257,7 @@ def test_a_port_keeps_its_path_if_its_new_service_fails(fast_lab):
     assert read_paths(fast_lab) == {"/old": "optional"}
 
 
+@pytest.mark.long
 def test_a_service_keeps_its_old_port_if_it_publishes_both(fast_lab):
     """The manual recommends these steps for a change of the published port."""
     ada = start(fast_lab, _PUBLISHED, publicPorts=[80])
@@ -260,6 +271,7 @@ def test_a_service_keeps_its_old_port_if_it_publishes_both(fast_lab):
     assert find_probe(fast_lab) == "/ready/80"
 
 
+@pytest.mark.long
 def test_a_udp_port_is_not_probed_at_a_new_tcp_port_until_that_is_deployed(fast_lab):
     ada = start(fast_lab, WEB | {"ports": ["53:53/udp"]}, publicPorts=["53/udp"])
     ada.compose({"web": WEB | {"ports": ["53:53/udp", "53:53"]}})
@@ -277,6 +289,7 @@ def test_a_udp_port_is_not_probed_at_a_new_tcp_port_until_that_is_deployed(fast_
     assert_settled(ada)
 
 
+@pytest.mark.long
 def test_an_invalid_path_is_refused(fast_lab):
     ada = fast_lab.start({"web": make_web("ready")})
 

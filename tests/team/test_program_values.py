@@ -61,6 +61,7 @@ def test_a_release_is_promoted_with_the_outputs_of_the_target(fast_lab):
     assert Service(fast_lab.specs("prod")["notes_cache"]).image.startswith("redis:9")
 
 
+@pytest.mark.long
 def test_init_and_the_generated_tests_do_not_miss_the_values(fast_lab):
     ada = start(fast_lab, _PROGRAM)
 
@@ -74,6 +75,7 @@ def test_init_and_the_generated_tests_do_not_miss_the_values(fast_lab):
     assert web.inputs["spec"]["TaskTemplate"]["ContainerSpec"]["Env"] == ["HOST=own"]
 
 
+@pytest.mark.long
 def test_env_says_that_the_program_overrides_an_entry(fast_lab):
     ada = start(fast_lab, _PROGRAM)
     ada.write(".env", "HOST=a\n")
@@ -85,6 +87,7 @@ def test_env_says_that_the_program_overrides_an_entry(fast_lab):
     assert "The program passes HOST, which overrides .env." in changed.text
 
 
+@pytest.mark.long
 def test_a_preview_environment_refuses_outputs(fast_lab):
     ada = start(fast_lab, _PROGRAM)
     ada.set("dev", sites="true", publicPorts=[80, 443])
@@ -126,6 +129,7 @@ def run_generated_tests(ada):
     tests["test_prod_has_its_managers_and_is_protected"]()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "value",
     [

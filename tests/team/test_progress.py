@@ -109,6 +109,7 @@ def test_a_release_takes_at_most_twenty_lines_with_its_plan(fast_lab, up):
     assert len(release.splitlines()) + 2 <= 20
 
 
+@pytest.mark.long
 def test_a_job_has_its_own_label(fast_lab):
     job = {"image": "box:1", "entrypoint": ["exit 0"], "restart": "no"}
     ada = fast_lab.start({**SERVICES, "buckets": job})
@@ -119,6 +120,7 @@ def test_a_job_has_its_own_label(fast_lab):
     assert "Rollout   notes_buckets" not in created.text
 
 
+@pytest.mark.long
 def test_init_wraps_its_text_on_a_terminal(fast_lab, monkeypatch):
     ada = fast_lab.start(SERVICES)
     monkeypatch.setattr(terminal, "is_interactive", lambda: True)

@@ -161,6 +161,7 @@ def test_promoting_the_digest_of_a_rolled_back_tag_keeps_the_rollback(fast_lab):
     assert fast_lab.running("prod") == {"web": "nginx:1=first"}
 
 
+@pytest.mark.long
 def test_a_stack_that_follows_another_stays_rolled_back(fast_lab):
     ada = fast_lab.start({"web": WEB}, stacks=STACKS)
     ada.set("prod", imagesFrom="test")
@@ -187,6 +188,7 @@ def test_the_release_that_the_source_has_returned_to_is_promoted(ada):
     assert "The last 'up' of stack test failed." in result.text
 
 
+@pytest.mark.long
 def test_a_failed_promotion_is_not_retried_by_an_unrelated_up(ada):
     lab = ada.lab
     lab.fails = lambda container: lab.describe(container["Image"]) == "v2"
@@ -222,6 +224,7 @@ def test_promotions_from_before_any_release_list_can_be_rolled_back(
     assert notes.list_numbers(ada, "prod") == [3, "2 runs", 1]
 
 
+@pytest.mark.long
 def test_the_plan_shows_a_tag_that_the_release_did_not_run(fast_lab):
     ada = fast_lab.start({"cache": {"image": "nginx:1"}}, stacks=STACKS)
     ada.must("up -s test --yes")
@@ -254,6 +257,7 @@ def test_a_failed_build_does_not_end_the_promotion(ada):
     assert ada.lab.running("prod") == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_a_build_ends_the_promotion(ada):
     ada.must("up -s prod --yes --build")
     ada.release("v3", "prod")
@@ -301,6 +305,7 @@ def test_a_missing_env_file_is_explained(ada):
     assert "azure-swarm env import web.env -s prod" in result.last
 
 
+@pytest.mark.long
 def test_a_source_without_the_images_is_refused(ada):
     ada.code("v1", "api")
     ada.compose({"web": WEB, "api": {**notes.API, "scale": "${COUNT:?}"}})

@@ -98,6 +98,7 @@ def test_a_failed_release_stops_no_task_and_the_database_stays_private(lab):
     assert _HINT not in first
 
 
+@pytest.mark.long
 def test_a_program_without_a_defaults_version_gets_one_hint_in_each_run(fast_lab):
     program = Program(fast_lab)
     program.remove_input("defaults_version")
@@ -112,6 +113,7 @@ def test_a_program_without_a_defaults_version_gets_one_hint_in_each_run(fast_lab
     assert _HINT not in program.up()
 
 
+@pytest.mark.long
 def test_two_clusters_share_one_hint(fast_lab):
     program = Program(fast_lab)
     program.remove_input("defaults_version")

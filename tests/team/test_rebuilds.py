@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests import variations
 from tests.team import starting_points
 from tests.team.lab import FAST
 
@@ -67,6 +68,7 @@ def test_a_release_from_a_new_runner_keeps_the_database_running(fast_lab):
     assert "notes_db" not in result.text
 
 
+@pytest.mark.long
 def test_a_new_file_that_a_wildcard_matches_rebuilds_the_image(fast_lab):
     ada = _start(fast_lab)
     web = _get_image(fast_lab, "web")
@@ -78,7 +80,9 @@ def test_a_new_file_that_a_wildcard_matches_rebuilds_the_image(fast_lab):
     assert _get_image(fast_lab, "web") == web
 
 
-@pytest.mark.parametrize("doubt", ["ONBUILD", "unreadable", "version 2"])
+@pytest.mark.parametrize(
+    "doubt", variations.first(["ONBUILD", "unreadable", "version 2"])
+)
 def test_in_doubt_any_file_rebuilds_the_image(fast_lab, doubt):
     fast_lab.triggers = {"other:1": ["COPY . ."]} if doubt == "ONBUILD" else {}
     fast_lab.unreadable = {"other:1"} if doubt == "unreadable" else set()
@@ -91,6 +95,7 @@ def test_in_doubt_any_file_rebuilds_the_image(fast_lab, doubt):
     assert _get_image(fast_lab, "db") != image
 
 
+@pytest.mark.long
 def test_a_machine_that_cannot_read_the_base_image_agrees_with_the_state(fast_lab):
     runner = _start(fast_lab).clone("runner")
     fast_lab.unreadable = {"base:1"}
@@ -112,6 +117,7 @@ def test_only_a_file_that_the_build_reads_ends_a_rollback(fast_lab):
     assert fast_lab.running("test")["web"] == "v3"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("untracked", ["web/node_modules/a.js", "web/debug.txt"])
 def test_a_laptops_untracked_file_and_an_unrelated_commit_end_no_rollback(
     fast_lab, untracked
@@ -128,6 +134,7 @@ def test_a_laptops_untracked_file_and_an_unrelated_commit_end_no_rollback(
     assert fast_lab.running("test")["web"] == "v1"
 
 
+@pytest.mark.long
 def test_a_fix_ends_the_rollback_of_an_image_that_copies_a_compiled_file(fast_lab):
     files = {"main.java": "1", ".gitignore": "/version\n", "version": "v1"}
     ada = fast_lab.start({"web": SERVICES["web"]}, files, ["test"])
@@ -143,6 +150,7 @@ def test_a_fix_ends_the_rollback_of_an_image_that_copies_a_compiled_file(fast_la
     assert fast_lab.running("test")["web"] == "v3"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("has_cache", [False, True])
 def test_a_rollback_outlasts_raising_the_version_and_a_later_edit(fast_lab, has_cache):
     ada = _start(fast_lab, "2")
@@ -159,6 +167,7 @@ def test_a_rollback_outlasts_raising_the_version_and_a_later_edit(fast_lab, has_
     assert _get_image(fast_lab, "db") == image
 
 
+@pytest.mark.long
 def test_a_promotion_after_raising_the_version_keeps_a_rollback_until_the_fix(fast_lab):
     ada = _start(fast_lab, "2", stacks=("test", "prod"))
     ada.must(PROMOTE)
@@ -177,6 +186,7 @@ def test_a_promotion_after_raising_the_version_keeps_a_rollback_until_the_fix(fa
     assert fast_lab.running("prod")["web"] == "v3"
 
 
+@pytest.mark.long
 def test_changing_the_version_keeps_the_images_of_an_unchanged_context(fast_lab):
     ada = _start(fast_lab, "2")
     image = _get_image(fast_lab, "db")
@@ -189,6 +199,7 @@ def test_changing_the_version_keeps_the_images_of_an_unchanged_context(fast_lab)
     assert _get_image(fast_lab, "db") == image
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("version", ["2", "3"])
 def test_cache_options_neither_end_a_rollback_nor_change_an_image(fast_lab, version):
     ada = _start(fast_lab, version)
@@ -235,6 +246,7 @@ def test_a_moved_context_is_built_only_once_its_files_change(lab):
     assert ada.build_inputs[-1]["context"] == "../site"
 
 
+@pytest.mark.long
 def test_an_unknown_cache_is_refused(fast_lab):
     ada = fast_lab.start({"web": {"build": "web"}}, stacks=["test"])
     ada.variables["AZURE_SWARM_BUILD_CACHE"] = "s3"

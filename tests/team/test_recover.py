@@ -157,6 +157,7 @@ def test_a_lost_quorum_returns_with_the_stopped_managers(team):
     team.require_database_on("manager-0")
 
 
+@pytest.mark.long
 def test_a_host_that_azure_cannot_restart_is_recovered_later_as_advised(team):
     team.hosts.lose_zone("manager-2")
 

@@ -150,9 +150,8 @@ def test_the_replacement_of_a_lost_host_announces_a_forced_detach(
     assert _FORCE in story.ada.must("preview").text
 
 
-@pytest.mark.parametrize(
-    "mounts", [[], pytest.param(["cache:/data"], marks=pytest.mark.long)]
-)
+@pytest.mark.long
+@pytest.mark.parametrize("mounts", [[], ["cache:/data"]])
 def test_a_pinned_cache_leaves_its_lost_host_as_advised(fast_lab, monkeypatch, mounts):
     fast_lab.image_volumes["redis:7"] = ["/data"]
     cache = service(*mounts, image="redis:7", deploy=ON_WORKER)

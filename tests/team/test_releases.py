@@ -7,6 +7,7 @@ import pytest
 
 from azure_swarm.operate.registry import uses
 from azure_swarm.releases import origins, record, storage
+from tests import variations
 from tests.team import notes, starting_points
 from tests.team.lab import WEB
 
@@ -32,6 +33,7 @@ def test_a_release_has_the_commit_and_the_person(ada):
     assert [row[0], *row[3:]] == ["2", f"{commit[:10]}-dirty", "ada", "runs", "now"]
 
 
+@pytest.mark.long
 def test_every_change_of_a_service_is_a_release_and_nothing_else_is(ada):
     ada.compose({"web": {**WEB, "environment": {"MODE": "fast"}}})
     ada.pulumi(notes.PLAIN_UP)
@@ -44,6 +46,7 @@ def test_every_change_of_a_service_is_a_release_and_nothing_else_is(ada):
     assert notes.list_numbers(ada) == ["3 runs", 2, 1]
 
 
+@pytest.mark.long
 def test_the_list_is_bounded(ada, monkeypatch):
     monkeypatch.setattr(record, "_KEPT", 2)
 
@@ -52,7 +55,7 @@ def test_the_list_is_bounded(ada, monkeypatch):
     assert notes.list_numbers(ada) == ["3 runs", 2]
 
 
-@pytest.mark.parametrize("version", ["typo", "broken"])
+@pytest.mark.parametrize("version", variations.first(["broken", "typo"]))
 def test_the_good_commit_restarts_nothing_from_another_machine(ada, version):
     bob = ada.clone("bob")
     ada.code(version)
@@ -66,6 +69,7 @@ def test_the_good_commit_restarts_nothing_from_another_machine(ada, version):
     assert notes.list_numbers(bob) == ["1 runs"]
 
 
+@pytest.mark.long
 def test_a_plain_refresh_on_a_new_runner_restarts_nothing(ada):
     tasks = ada.lab.tasks("notes_web")
     runner = ada.clone("runner")
@@ -76,6 +80,7 @@ def test_a_plain_refresh_on_a_new_runner_restarts_nothing(ada):
     assert ada.lab.tasks("notes_web") == tasks
 
 
+@pytest.mark.long
 def test_an_image_that_the_registry_has_lost_is_replaced(ada):
     ada.lab.registries.delete(notes.read_web(ada.lab).image)
     bob = ada.clone("bob")
@@ -86,7 +91,7 @@ def test_an_image_that_the_registry_has_lost_is_replaced(ada):
     assert ada.lab.registries.find_digest(notes.read_web(ada.lab).image)
 
 
-@pytest.mark.parametrize("mirrored", [[], ["*"]])
+@pytest.mark.parametrize("mirrored", variations.first([[], ["*"]]))
 def test_a_tag_keeps_its_digest_until_the_user_pulls(fast_lab, mirrored):
     ada = fast_lab.start({"cache": {"image": "nginx:1"}})
     ada.set("dev", mirroredImages=mirrored)
@@ -104,6 +109,7 @@ def test_a_tag_keeps_its_digest_until_the_user_pulls(fast_lab, mirrored):
     assert pulled == {"cache": "nginx:1=second"}
 
 
+@pytest.mark.long
 def test_hosts_change_without_a_build_or_a_moved_tag(fast_lab):
     ada = fast_lab.start({"web": WEB, "cache": {"image": "nginx:1"}})
     ada.set("dev", defaultsVersion=1)
@@ -145,6 +151,7 @@ def test_hosts_can_change_after_a_failed_migration(fast_lab):
     assert fast_lab.running() == {"migrate": "v1"}
 
 
+@pytest.mark.long
 def test_a_service_that_succeeded_in_a_failed_up_keeps_its_digest(fast_lab):
     ada = fast_lab.start({"web": WEB, "api": notes.API}, notes.make_context("api"))
     ada.release("v1")
@@ -161,6 +168,7 @@ def test_a_service_that_succeeded_in_a_failed_up_keeps_its_digest(fast_lab):
     assert fast_lab.tasks("notes_api") == tasks
 
 
+@pytest.mark.long
 def test_a_new_service_has_no_image_to_keep(ada):
     ada.code("v1", "api")
     ada.compose({"web": WEB, "api": notes.API})
@@ -172,6 +180,7 @@ def test_a_new_service_has_no_image_to_keep(ada):
     assert ada.lab.running() == {"web": "v1"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("line", "expected"),
     [
@@ -190,6 +199,7 @@ def test_options_that_cannot_take_effect_are_refused(fast_lab, line, expected):
     assert expected in result.last
 
 
+@pytest.mark.long
 def test_a_checkout_without_the_running_commit_gets_a_warning(ada):
     bob = ada.clone("bob")
     ada.release("v2")
@@ -201,7 +211,7 @@ def test_a_checkout_without_the_running_commit_gets_a_warning(ada):
     assert "does not contain commit" not in bob.must("preview").text
 
 
-@pytest.mark.parametrize("output", ["--summary", "--verbose"])
+@pytest.mark.parametrize("output", variations.first(["--summary", "--verbose"]))
 def test_a_failed_up_ends_with_its_cause_the_next_step_and_the_verdict(ada, output):
     ada.code("broken")
 
@@ -218,6 +228,7 @@ def test_a_failed_up_ends_with_its_cause_the_next_step_and_the_verdict(ada, outp
     )
 
 
+@pytest.mark.long
 def test_an_older_project_is_told_how_to_get_the_new_defaults(ada):
     ada.set("dev", defaultsVersion=1)
 
@@ -227,6 +238,7 @@ def test_an_older_project_is_told_how_to_get_the_new_defaults(ada):
     assert "safer defaults" not in ada.must("preview").text
 
 
+@pytest.mark.long
 def test_a_stack_records_the_version_that_deployed_it(ada, monkeypatch):
     monkeypatch.setattr("azure_swarm.__version__", "0.9.0")
     ada.code("v2")
@@ -303,7 +315,9 @@ def test_a_build_that_the_user_replaces_is_deployed(lab):
     assert notes.read_web(lab).image != image
 
 
-@pytest.mark.parametrize(("days", "kept"), [(35, "abcd"), (25, "bcd"), (5, "cd")])
+@pytest.mark.parametrize(
+    ("days", "kept"), variations.first([(25, "bcd"), (35, "abcd"), (5, "cd")])
+)
 def test_the_registry_keeps_recent_releases_and_the_one_before(
     fast_lab, monkeypatch, days, kept
 ):

@@ -1,11 +1,14 @@
 """The verdict names what a rollback has left different from the running release."""
 
+import pytest
+
 from tests.team import ahead, notes, one_source
 from tests.team.ahead import WORKER
 from tests.team.lab import WEB
 from tests.team.model import kills
 
 
+@pytest.mark.long
 def test_a_service_that_stays_rolled_back_after_a_hotfix_is_named(fast_lab):
     ada = ahead.start(
         fast_lab, {"web": WEB, "api": notes.API}, notes.make_context("api")
@@ -39,6 +42,7 @@ def test_an_added_service_is_named_but_a_held_job_is_not(fast_lab):
     assert report["remainders"] == {"notes_worker": "added by a later release"}
 
 
+@pytest.mark.long
 def test_a_missing_variable_is_named_until_the_revert(fast_lab):
     ada = fast_lab.start({"web": WEB | {"environment": {"MAIL_KEY": "${API_KEY}"}}})
     ahead.set_key(ada, "first-key", "dev")
@@ -53,6 +57,7 @@ def test_a_missing_variable_is_named_until_the_revert(fast_lab):
     assert "except" not in ada.must("up --yes").last
 
 
+@pytest.mark.long
 def test_an_unfinished_rollback_is_not_called_a_failed_update(fast_lab):
     team = one_source.start_released(fast_lab, "v1", "v2")
     with kills.Kill(lambda: fast_lab.running()["web"] == "v1"):
@@ -68,6 +73,7 @@ def test_an_unfinished_rollback_is_not_called_a_failed_update(fast_lab):
     assert team.follow(status, "rollback").last.startswith("Healthy. Release 1")
 
 
+@pytest.mark.long
 def test_one_warning_covers_all_services_of_a_rollback(fast_lab):
     team = one_source.start_released(fast_lab, "v1", "v2")
     team.ada.must("rollback --yes")

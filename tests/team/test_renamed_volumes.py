@@ -49,6 +49,7 @@ def test_a_renamed_volume_is_restored_from_its_old_name(story):
     assert story.read()[: len(rows)] == rows
 
 
+@pytest.mark.long
 def test_cp_explains_a_backup_from_before_the_rename(story, monkeypatch):
     async def fail(*_arguments):
         raise operate.ToolError("The copy did not finish.")

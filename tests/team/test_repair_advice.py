@@ -45,6 +45,7 @@ def _read_alerts(lab):
     return {rule["alert"]: rule for rule in groups[0]["rules"]}
 
 
+@pytest.mark.long
 def test_raising_the_defaults_names_the_restart_for_the_revised_alert(fast_lab, ada):
     restart = "Prometheus restarts once for that"
     ada.set("dev", monitoring="true", defaultsVersion="2")
@@ -57,6 +58,7 @@ def test_raising_the_defaults_names_the_restart_for_the_revised_alert(fast_lab, 
     assert [restart in one.text for one in results] == [False, True, False]
 
 
+@pytest.mark.long
 def test_the_alert_for_a_full_data_disk_leads_to_a_repair(fast_lab, ada, hosts):
     ada.set("dev", monitoring="true")
     ada.must("up --keep-images --yes")
@@ -69,6 +71,7 @@ def test_the_alert_for_a_full_data_disk_leads_to_a_repair(fast_lab, ada, hosts):
     assert "azure-swarm up --keep-images" in result.text
 
 
+@pytest.mark.long
 def test_another_restart_ends_the_pause_of_a_failed_restart(fast_lab, ada, hosts):
     fast_lab.fails = lambda container: "mysql" in container["Image"]
     assert ada.run("restart db --yes").code

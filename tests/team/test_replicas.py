@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests import variations
 from tests.team import ahead, notes
 from tests.team.ahead import KEYED, UP, WORKER
 from tests.team.lab import FAST, WEB
@@ -27,6 +28,7 @@ def test_prod_is_scaled_while_main_is_ahead_and_keeps_its_size(fast_lab):
     assert count_tasks(fast_lab, "test") == {"notes_web": 2, "notes_worker": 1}
 
 
+@pytest.mark.long
 def test_one_application_is_scaled_and_the_full_name_wins(fast_lab):
     ada = fast_lab.start({"web": WEB, "worker": WORKER})
     ada.must("up --yes")
@@ -39,26 +41,28 @@ def test_one_application_is_scaled_and_the_full_name_wins(fast_lab):
 
 @pytest.mark.parametrize(
     ("replicas", "error"),
-    [
-        (
-            {"wbe": 2},
-            "Each key of the setting replicas must name a service (notes_agent, notes_db, "
-            "notes_web); got 'wbe'. Correct or remove that key.",
-        ),
-        ({"web": -1}, "a whole number, 0 or more"),
-        ({"web": "many"}, "replicas"),
-        (
-            {"web": 9},
-            "must be 1 to 3, as azure-swarm.replicas says; got 9. "
-            "The value comes from the setting replicas.web.",
-        ),
-        (
-            {"agent": 2},
-            "since the mode is global. The value comes from the setting replicas.agent.",
-        ),
-        ({"db": 2}, "notes_db"),
-    ],
-    ids=["unknown", "negative", "text", "range", "global", "database"],
+    variations.first(
+        [
+            ({"db": 2}, "notes_db"),
+            (
+                {"wbe": 2},
+                "Each key of the setting replicas must name a service (notes_agent, notes_db, "
+                "notes_web); got 'wbe'. Correct or remove that key.",
+            ),
+            ({"web": -1}, "a whole number, 0 or more"),
+            ({"web": "many"}, "replicas"),
+            (
+                {"web": 9},
+                "must be 1 to 3, as azure-swarm.replicas says; got 9. "
+                "The value comes from the setting replicas.web.",
+            ),
+            (
+                {"agent": 2},
+                "since the mode is global. The value comes from the setting replicas.agent.",
+            ),
+        ]
+    ),
+    ids=["database", "unknown", "negative", "text", "range", "global"],
 )
 def test_replicas_pass_the_checks_of_a_compose_file(fast_lab, replicas, error):
     services = {
@@ -77,6 +81,7 @@ def test_replicas_pass_the_checks_of_a_compose_file(fast_lab, replicas, error):
     assert error in ahead.unwrap(refused.text)
 
 
+@pytest.mark.long
 def test_a_service_with_a_range_is_not_scaled_silently(fast_lab):
     labels = {"azure-swarm.replicas": "1-3"}
     ada = fast_lab.start({"web": WEB | {"deploy": FAST | {"labels": labels}}})
@@ -92,6 +97,7 @@ def test_a_service_with_a_range_is_not_scaled_silently(fast_lab):
     )
 
 
+@pytest.mark.long
 def test_a_key_that_main_has_renamed_does_not_scale_prod_down(fast_lab):
     ada = ahead.start(
         fast_lab, {"web": KEYED, "worker": WORKER}, replicas={"worker": 3}
@@ -103,6 +109,7 @@ def test_a_key_that_main_has_renamed_does_not_scale_prod_down(fast_lab):
     assert count_tasks(fast_lab, "prod")["notes_worker"] == 3
 
 
+@pytest.mark.long
 def test_an_unknown_key_is_named_even_if_main_needs_a_new_variable(fast_lab):
     ada = ahead.start(fast_lab, {"web": KEYED})
     ada.compose({"web": KEYED | {"command": ["${QUEUE:?}"]}})

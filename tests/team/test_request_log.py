@@ -36,6 +36,7 @@ def read_fields(lab):
     ]
 
 
+@pytest.mark.long
 def test_raising_the_version_names_the_restarts_and_can_be_declined(fast_lab):
     ada, _ = start(fast_lab, defaultsVersion="2", monitoring="true")
     proxies = fast_lab.tasks("sites_proxy")
@@ -52,6 +53,7 @@ def test_raising_the_version_names_the_restarts_and_can_be_declined(fast_lab):
     assert (has_log(fast_lab), fast_lab.tasks("sites_proxy")) == (False, proxies)
 
 
+@pytest.mark.long
 def test_prometheus_is_announced_to_restart_only_once_despite_a_failed_release(
     fast_lab,
 ):
@@ -69,6 +71,7 @@ def test_prometheus_is_announced_to_restart_only_once_despite_a_failed_release(
     assert fast_lab.tasks("monitoring_prometheus") == tasks
 
 
+@pytest.mark.long
 def test_a_release_of_one_application_leaves_the_log_and_its_rules(fast_lab):
     ada, first = start(fast_lab, monitoring="true", accessLogs="auto")
     tasks = fast_lab.tasks("sites_proxy") + fast_lab.tasks("monitoring_prometheus")

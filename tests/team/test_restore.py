@@ -73,6 +73,7 @@ def test_the_old_name_of_a_volume_leads_to_from_volume(story):
     assert story.read()[0] == -1
 
 
+@pytest.mark.long
 def test_restore_watches_the_services_of_a_volume_together(fast_lab):
     user = service("db:/data", deploy={"update_config": {"monitor": "100s"}})
     story = Story(fast_lab, db=user, worker=user)

@@ -29,6 +29,7 @@ def postgres():
         yield server
 
 
+@pytest.mark.long
 def test_a_rejected_password_is_named_without_waiting_for_the_clients(
     fast_lab, postgres
 ):

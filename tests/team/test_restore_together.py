@@ -10,7 +10,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.volumes import disk_services, snapshots
 from azure_swarm.sandbox import rights, store, topology
 from azure_swarm.sandbox.types import backups
-from tests import manual
+from tests import manual, variations
 from tests.doubles import memory_volumes
 from tests.team.data_story import PGDATA, Story, service
 from tests.team.test_restore import job
@@ -81,6 +81,7 @@ def test_a_volume_that_is_not_named_keeps_its_files_and_task(story):
     assert story.lab.tasks("notes_web") == tasks
 
 
+@pytest.mark.long
 def test_an_old_name_needs_exactly_one_volume(story):
     assert "exactly one volume" in story.refuse(f"{_BOTH} --from-volume old --yes")
 
@@ -137,7 +138,7 @@ def test_a_swap_that_fails_halfway_starts_no_service_until_it_is_repeated(
     assert read_first_rows(story.volumes) == _RESTORED
 
 
-@pytest.mark.parametrize("repair", [f"{_BOTH} --yes", "up --yes"])
+@pytest.mark.parametrize("repair", variations.first([f"{_BOTH} --yes", "up --yes"]))
 def test_a_restore_that_is_killed_after_the_swap_is_completed(
     story, monkeypatch, repair
 ):
@@ -232,6 +233,7 @@ def test_a_protected_stack_needs_consent_only_for_another_stacks_backup(fast_lab
     assert "another stack" not in own.text
 
 
+@pytest.mark.long
 def test_an_unusable_snapshot_is_refused_before_any_change(fast_lab):
     stacks = Stacks(fast_lab)
     name, snapshot_id = (stacks.backups["prod"][key] for key in ("name", "id"))
@@ -254,6 +256,7 @@ def test_an_unusable_snapshot_is_refused_before_any_change(fast_lab):
     assert "is in westus, but" in stacks.refuse("test", snapshot_id)
 
 
+@pytest.mark.long
 def test_a_source_for_an_existing_disk_leads_to_restore(story):
     (backup,) = story.ada.must("backup --json").json
     story.ada.set("dev", storageSource=backup["id"])

@@ -115,6 +115,7 @@ def test_an_entry_point_also_waits_for_a_service_whose_update_has_failed(fast_la
     assert count_turns(times) == {"web": 0, "edge": 1}
 
 
+@pytest.mark.long
 def test_a_failure_stops_neither_a_running_rollout_nor_a_dependent(fast_lab):
     api = {"build": "web", "command": ["api"]}
     worker = {"build": "web", "deploy": {"update_config": {"monitor": "10m"}}}
@@ -159,9 +160,8 @@ def test_ctrl_c_starts_no_further_service_and_a_second_rollback_finishes(fast_la
     assert "has not finished" not in ada.pulumi("stack export -s dev").text
 
 
-@pytest.mark.parametrize(
-    "command", ["rollback", pytest.param("up", marks=pytest.mark.long)]
-)
+@pytest.mark.long
+@pytest.mark.parametrize("command", ["rollback", "up"])
 def test_another_machine_finishes_a_rollback_that_was_killed_in_two_rollouts(
     fast_lab, command
 ):

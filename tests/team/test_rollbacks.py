@@ -81,6 +81,7 @@ def test_a_rollback_restores_all_but_secrets_and_plain_pulumi_keeps_it(request, 
     assert notes.list_numbers(bob) == [2, "1 runs"]
 
 
+@pytest.mark.long
 def test_a_rollback_after_a_changed_variable_keeps_the_image(fast_lab):
     ada = fast_lab.start({"web": {**WEB, "environment": {"MODE": "${MODE}"}}})
     ada.must("pulumi config set --path variables.MODE good")
@@ -136,6 +137,7 @@ def test_a_repeated_rollback_goes_no_further_and_never_forward(ada):
     assert ada.lab.running() == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_a_number_goes_forward_again(ada):
     ada.must("rollback --yes")
 
@@ -276,6 +278,7 @@ def test_lifting_one_service_leaves_the_rollback_of_another_source(pair):
     assert pair.lab.running() == {"api": "v2", "web": "v1"}
 
 
+@pytest.mark.long
 def test_a_failed_fix_does_not_end_the_rollback(ada):
     bob = ada.clone("bob")
     ada.must("rollback --yes")
@@ -297,6 +300,7 @@ def test_a_failed_build_does_not_protect_the_bad_release(ada):
     assert ada.lab.running() == {"web": "v1"}
 
 
+@pytest.mark.long
 def test_after_a_restored_update_the_user_must_name_the_release(ada):
     ada.code("broken")
     assert ada.run("up --yes").code
@@ -309,7 +313,7 @@ def test_after_a_restored_update_the_user_must_name_the_release(ada):
     assert ada.lab.running() == {"web": "v1"}
 
 
-@pytest.mark.parametrize("defaults", [1, 2])
+@pytest.mark.parametrize("defaults", variations.first([2, 1]))
 def test_after_a_partly_failed_up_the_last_good_release_returns(pair, defaults):
     pair.set("dev", defaultsVersion=defaults)
     pair.release("v2")
@@ -344,6 +348,7 @@ def test_a_killed_rollback_is_finished_by_the_next(pair, changes):
     assert "has not finished" not in pair.pulumi("stack export -s dev").text
 
 
+@pytest.mark.long
 def test_a_service_that_fails_to_go_back_does_not_stop_the_others(pair):
     lab = pair.lab
     old_api = lab.specs()["notes_api"]["TaskTemplate"]["ContainerSpec"]["Image"]
@@ -361,7 +366,9 @@ def test_a_service_that_fails_to_go_back_does_not_stop_the_others(pair):
     assert lab.running() == {"api": "v1", "web": "v1"}
 
 
-@pytest.mark.parametrize("source", [{}, {"build": "db", "image": "notes/own"}])
+@pytest.mark.parametrize(
+    "source", variations.first([{}, {"build": "db", "image": "notes/own"}])
+)
 def test_a_database_and_a_job_go_back_only_by_name(fast_lab, source):
     services = {"web": WEB, "db": notes.DATABASE | source, "migrate": notes.JOB}
     ada = fast_lab.start(services, notes.make_context("db"), volumes=notes.VOLUMES)
@@ -385,6 +392,7 @@ def test_a_database_and_a_job_go_back_only_by_name(fast_lab, source):
     assert fast_lab.running() == first
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("command", ["up", "releases"])
 def test_the_advised_rollback_undoes_a_failed_database_release(fast_lab, command):
     database = notes.DATABASE | {"build": "db", "image": "notes/own"}
@@ -402,6 +410,7 @@ def test_the_advised_rollback_undoes_a_failed_database_release(fast_lab, command
     assert fast_lab.running() == {"web": "v1", "db": "v1"}
 
 
+@pytest.mark.long
 def test_a_scheduled_job_goes_back_and_live_replicas_stay(fast_lab):
     labels = {"swarm.cronjob.enable": "true", "swarm.cronjob.schedule": "0 4 * * *"}
     report = {"build": "web", "deploy": {"mode": "replicated-job", "labels": labels}}
@@ -479,6 +488,7 @@ def test_a_renamed_service_makes_the_rollback_of_the_others_incomplete(pair):
     assert notes.list_numbers(pair) == [2, 1]
 
 
+@pytest.mark.long
 def test_applications_roll_back_separately(ada):
     def release_wiki(tag):
         ada.write(
@@ -497,6 +507,7 @@ def test_applications_roll_back_separately(ada):
     assert ada.lab.running() == {"web": "v1", "wiki_web": "nginx:1=first"}
 
 
+@pytest.mark.long
 def test_an_application_can_return_to_a_release_that_it_was_rolled_back_from(ada):
     ada.set("dev", applications=["notes=../compose.yaml", "wiki=../wiki.yaml"])
     for tag in ("nginx:1", "nginx:2"):
@@ -527,13 +538,15 @@ def test_an_image_that_is_gone_is_refused_before_anything_changes(ada):
 
 @pytest.mark.parametrize(
     ("options", "expected"),
-    [
-        ("", "has no earlier release"),
-        ("7", "--release must be one of 1; got '7'"),
-        ("--application wiki", "--application must be one of notes; got 'wiki'"),
-        ("--service web", "must be a database or one-off job"),
-        ("--service db", "one or more of notes_api, notes_web; got 'db'"),
-    ],
+    variations.first(
+        [
+            ("7", "--release must be one of 1; got '7'"),
+            ("", "has no earlier release"),
+            ("--application wiki", "--application must be one of notes; got 'wiki'"),
+            ("--service web", "must be a database or one-off job"),
+            ("--service db", "one or more of notes_api, notes_web; got 'db'"),
+        ]
+    ),
 )
 def test_a_target_that_does_not_exist_is_refused(pair, options, expected):
     result = pair.run(f"rollback --yes {options}")
@@ -571,6 +584,7 @@ def test_a_release_that_comes_while_the_question_is_open_stays(ada):
     assert notes.list_numbers(ada) == ["3 runs", 2, 1]
 
 
+@pytest.mark.long
 def test_a_rollback_that_met_a_lock_works_when_it_is_repeated(ada, monkeypatch):
     def refuse(*_arguments):
         raise operate.ToolError("The stack is currently locked.")
@@ -593,6 +607,7 @@ def _kill_an_update_that_adds_a_service(team, run):
     team.ada.pulumi("cancel --yes -s dev")
 
 
+@pytest.mark.long
 def test_a_killed_update_does_not_block_the_rollback_of_a_later_release(fast_lab):
     team = one_source.start_released(fast_lab, "v1")
     _kill_an_update_that_adds_a_service(team, lambda: team.ada.pulumi(notes.PLAIN_UP))
@@ -605,6 +620,7 @@ def test_a_killed_update_does_not_block_the_rollback_of_a_later_release(fast_lab
     assert team.serving() == {"v2"}
 
 
+@pytest.mark.long
 def test_a_rollback_names_a_service_that_a_killed_update_has_created(fast_lab):
     team = one_source.start_released(fast_lab, "v1")
     team.edit("mailer", build=".", deploy={"update_config": {"monitor": "1m"}})
@@ -621,6 +637,7 @@ def test_a_rollback_names_a_service_that_a_killed_update_has_created(fast_lab):
     assert team.serving() == {"v1"}
 
 
+@pytest.mark.long
 def test_a_killed_update_that_has_only_added_a_service_needs_a_revert(fast_lab):
     team = one_source.start_released(fast_lab, "v1")
     _kill_an_update_that_adds_a_service(team, lambda: team.ada.run("up --yes"))
@@ -634,6 +651,7 @@ def test_a_killed_update_that_has_only_added_a_service_needs_a_revert(fast_lab):
     assert fast_lab.running() == dict.fromkeys(["migrate", "web", "worker"], "v1")
 
 
+@pytest.mark.long
 def test_the_update_of_another_application_does_not_release_a_killed_one(fast_lab):
     team = one_source.Team(fast_lab)
     team.ada.write("blog.yaml", "services: {blog: {image: 'ghost:5'}}")
@@ -647,6 +665,7 @@ def test_the_update_of_another_application_does_not_release_a_killed_one(fast_la
     assert "notes_mailer" not in release["images"]
 
 
+@pytest.mark.long
 def test_up_removes_an_interrupted_service_whose_image_is_gone(fast_lab):
     team = one_source.start_released(fast_lab, "v1")
     _kill_an_update_that_adds_a_service(team, lambda: team.ada.pulumi(notes.PLAIN_UP))

@@ -9,6 +9,7 @@ from azure_swarm.operate import clouds
 from azure_swarm.operate.health import endpoints, inspection
 from azure_swarm.providers.swarm.transport.hosts import CONNECT_SECONDS, HostUnreachable
 from azure_swarm.sandbox import store
+from tests import variations
 from tests.doubles import virtual_time
 from tests.team import lab, notes
 from tests.team.lab import WEB
@@ -134,11 +135,13 @@ def _list_symptoms(finding):
 
 @pytest.mark.parametrize(
     ("failure", "what", "timeouts"),
-    [
-        (Cluster.stop, "Machine {} is stopped.", 0),
-        (Cluster.hang, "Host {} is unreachable.", 1),
-        (Cluster.delete, "Machine {} is deleted.", 1),
-    ],
+    variations.first(
+        [
+            (Cluster.stop, "Machine {} is stopped.", 0),
+            (Cluster.hang, "Host {} is unreachable.", 1),
+            (Cluster.delete, "Machine {} is deleted.", 1),
+        ]
+    ),
 )
 def test_a_failed_storage_host_is_the_only_finding(cluster, failure, what, timeouts):
     cluster.deploy()
@@ -156,6 +159,7 @@ def test_a_failed_storage_host_is_the_only_finding(cluster, failure, what, timeo
     assert len(cluster.timeouts) == timeouts
 
 
+@pytest.mark.long
 def test_the_advice_for_another_deleted_host_replaces_it(cluster):
     cluster.deploy()
     cluster.delete("manager-2")
@@ -171,11 +175,14 @@ def test_the_advice_for_another_deleted_host_replaces_it(cluster):
 
 @pytest.mark.parametrize(
     ("failure", "command"),
-    [
-        (Cluster.stop, _RECOVER),
-        (Cluster.hang, _RECOVER),
-        (Cluster.delete, "--force-new-cluster"),
-    ],
+    variations.first(
+        [
+            (Cluster.hang, _RECOVER),
+            (Cluster.delete, "--force-new-cluster"),
+            (Cluster.stop, _RECOVER),
+        ],
+        2,
+    ),
 )
 def test_a_new_quorum_is_forced_only_if_the_managers_are_deleted(
     cluster, failure, command
@@ -188,6 +195,7 @@ def test_a_new_quorum_is_forced_only_if_the_managers_are_deleted(
     assert command in finding["command"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("failure", "command"),
     [
@@ -219,6 +227,7 @@ def test_a_refresh_is_forced_only_if_all_managers_are_deleted(cluster):
     )
 
 
+@pytest.mark.long
 def test_a_sleeping_environment_is_woken(cluster):
     cluster.deploy()
     cluster.stop("net-jump", "manager-0", "manager-1", "manager-2")
@@ -253,6 +262,7 @@ def test_a_failed_job_is_the_only_finding_until_it_is_fixed(cluster):
     assert cluster.examine() == []
 
 
+@pytest.mark.long
 def test_a_failed_release_is_the_only_finding_until_the_rollback(cluster):
     cluster.deploy()
     deploy = {"update_config": {"monitor": "1s", "failure_action": "pause"}}

@@ -260,6 +260,7 @@ def test_a_kept_image_keeps_even_an_unrecorded_port_until_it_is_configured(
     assert proxy.request(fast_lab, f"{_URL}/a") == ("notes_web:81", _LOGIN)
 
 
+@pytest.mark.long
 def test_a_port_follows_the_secret_variable_that_sets_it(fast_lab):
     ada = start(fast_lab)
     ada.write("web.env", "PORT=81")
@@ -291,11 +292,12 @@ def test_other_secret_variables_do_not_keep_a_port_from_a_rollback(entry, is_res
     assert (versions.BACKEND_PORT in parts) == is_restored
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "keys",
     [
         {"env_file": "web.env"},
-        pytest.param({"volumes": ["./web.env:/web.conf:ro"]}, marks=pytest.mark.long),
+        {"volumes": ["./web.env:/web.conf:ro"]},
     ],
 )
 def test_a_kept_image_returns_to_its_default_port_without_the_override(fast_lab, keys):
@@ -310,6 +312,7 @@ def test_a_kept_image_returns_to_its_default_port_without_the_override(fast_lab,
     assert proxy.request(fast_lab, _URL)[0] == "notes_web:80"
 
 
+@pytest.mark.long
 def test_rolled_back_code_keeps_its_port_until_the_fix(fast_lab):
     ada = start(fast_lab)
     ada.release("v2")
@@ -324,6 +327,7 @@ def test_rolled_back_code_keeps_its_port_until_the_fix(fast_lab):
     assert proxy.request(fast_lab, _URL)[0] == "notes_web:81"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("keys", "port"), [({}, 80), ({"command": "serve :81"}, 81)])
 def test_a_renamed_service_gets_the_port_of_its_rolled_back_code(fast_lab, keys, port):
     ada = start(fast_lab)
@@ -345,6 +349,7 @@ def test_a_renamed_service_gets_the_port_of_its_rolled_back_code(fast_lab, keys,
     assert proxy.request(fast_lab, _URL)[0] == "notes_front:81"
 
 
+@pytest.mark.long
 def test_a_renamed_service_does_not_get_the_port_of_another_site(fast_lab):
     ada = start(fast_lab)
     admin = site("admin", port=90) | {"build": "web"}
@@ -366,6 +371,7 @@ def recover_swarm(ada, stack):
     ada.must(f"up --keep-images --yes -s {stack}")
 
 
+@pytest.mark.long
 def test_a_new_swarm_routes_to_the_port_of_rolled_back_code(fast_lab):
     ada = start(fast_lab)
     commit(ada, "v2", port=81)
@@ -378,6 +384,7 @@ def test_a_new_swarm_routes_to_the_port_of_rolled_back_code(fast_lab):
     assert proxy.request(fast_lab, _URL)[0] == "notes_web:80"
 
 
+@pytest.mark.long
 def test_a_new_swarm_routes_to_the_port_of_promoted_code(fast_lab):
     ada = start_prod(fast_lab)
     commit(ada, "v2", port=81, private="/a")
@@ -430,6 +437,7 @@ def test_a_new_port_and_less_protection_wait_for_the_promotion(fast_lab):
     assert proxy.request(fast_lab, f"{_URL}/a", "prod") == ("notes_web:81", set())
 
 
+@pytest.mark.long
 def test_an_unrecorded_port_changes_no_service_and_a_rollback_warns_of_it(fast_lab):
     with mock.patch.object(versions, "replace_backend_ports", lambda spec, _: spec):
         ada = start(fast_lab)
@@ -478,6 +486,7 @@ def test_a_rollback_restores_one_of_two_ports_by_name_or_warns(fast_lab, name, p
     assert proxy.request(fast_lab, "https://api.acme.com")[0] == "notes_web:9000"
 
 
+@pytest.mark.long
 def test_a_rollback_that_cannot_move_its_route_leaves_code_and_port(fast_lab):
     ada = start(fast_lab)
     commit(ada, "v2", port=81)
@@ -618,6 +627,7 @@ def test_a_login_service_stays_while_kept_routes_need_it(any_lab):
     assert "notes_auth" not in any_lab.specs()
 
 
+@pytest.mark.long
 def test_the_login_service_of_a_failed_release_stays_while_routes_need_it(fast_lab):
     ada = start(fast_lab)
     commit_login(ada, "auth", "v1")

@@ -8,7 +8,7 @@ import pytest
 
 from azure_swarm.engine_api import disk
 from azure_swarm.sandbox import store, topology
-from tests import manual
+from tests import manual, variations
 from tests.doubles import memory_volumes
 from tests.team import ahead, notes, one_source, outages, runbooks
 from tests.team import lab as labs
@@ -108,6 +108,7 @@ def test_a_deleted_storage_host_is_recreated(deploy):
     assert team.hosts.find_record("manager-0")
 
 
+@pytest.mark.long
 def test_a_repair_keeps_the_hosts_that_were_added_after_the_release(deploy):
     team = deploy()
     team.ada.set("dev", workers="2")
@@ -123,11 +124,13 @@ def test_a_repair_keeps_the_hosts_that_were_added_after_the_release(deploy):
 
 @pytest.mark.parametrize(
     ("failing", "host", "verdict"),
-    [
-        ("work", "worker-0", "Serving, but"),
-        ("migrate", "worker-0", "Healthy."),
-        ("migrate", outages.JUMP, "Healthy."),
-    ],
+    variations.first(
+        [
+            ("work", "worker-0", "Serving, but"),
+            ("migrate", "worker-0", "Healthy."),
+            ("migrate", outages.JUMP, "Healthy."),
+        ]
+    ),
 )
 def test_a_repair_after_a_failed_update_runs_no_old_migration(
     fast_lab, monkeypatch, failing, host, verdict
@@ -196,6 +199,7 @@ def test_a_new_swarm_replaces_the_lost_managers(deploy):
     assert team.has_rows()
 
 
+@pytest.mark.long
 def test_older_defaults_name_the_files_to_restore_during_an_outage(deploy):
     team = deploy(defaultsVersion=2)
     team.hosts.delete("manager-0")
@@ -352,6 +356,7 @@ def test_a_new_stack_copies_the_disk_of_a_stack_without_state(lab, monkeypatch):
     assert sources == {None, old_disk}
 
 
+@pytest.mark.long
 def test_a_rollback_outlasts_a_new_swarm(deploy):
     team = deploy()
     team.ada.release("bad")

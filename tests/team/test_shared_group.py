@@ -8,6 +8,7 @@ from azure_swarm.arm import shares, temporary_rules
 from azure_swarm.providers.swarm.volumes import snapshots
 from azure_swarm.sandbox import home, rights, store, topology
 from azure_swarm.sandbox.types import backups
+from tests import variations
 from tests.doubles import memory_volumes
 from tests.team import notes, outages, released_version, test_root_causes
 from tests.team.lab import WEB
@@ -238,6 +239,7 @@ def test_the_data_disk_follows_a_replaced_host(fast_lab):
     assert volumes.read("notes_db", "/var/lib/mysql")[: len(rows)] == rows
 
 
+@pytest.mark.long
 def test_two_clusters_share_a_group_that_is_an_output(fast_lab):
     ada = start(fast_lab, stacks=())
     ada.must("pulumi stack init dev")
@@ -328,6 +330,7 @@ def lock(lab, scope):
     return lock_id
 
 
+@pytest.mark.long
 def test_a_lock_on_the_group_refuses_only_a_new_deployment(fast_lab):
     ada = start(fast_lab)
     lock(fast_lab, f"{_GROUP}/providers/Microsoft.Compute/disks/volumes")
@@ -345,6 +348,7 @@ def test_a_lock_on_the_group_refuses_only_a_new_deployment(fast_lab):
     ada.release("v2")
 
 
+@pytest.mark.long
 def test_a_login_that_cannot_read_locks_deploys(fast_lab, monkeypatch):
     ada = start(fast_lab)
     role = rights._read_role(rights.ROLE) - {"microsoft.authorization/locks/read"}
@@ -371,7 +375,9 @@ def test_down_keeps_disks_that_are_named_after_ours(fast_lab):
     ada.must("up --yes")
 
 
-@pytest.mark.parametrize("setting", ["existingResourceGroup", "resourceGroup"])
+@pytest.mark.parametrize(
+    "setting", variations.first(["existingResourceGroup", "resourceGroup"])
+)
 def test_backups_are_found_after_a_move_from_the_derived_group(fast_lab, setting):
     ada = fast_lab.start(_SERVICES, volumes=notes.VOLUMES)
     ada.release("v1")
@@ -390,6 +396,7 @@ def test_backups_are_found_after_a_move_from_the_derived_group(fast_lab, setting
     assert ada.run("backups").code
 
 
+@pytest.mark.long
 def test_doctor_needs_only_the_existing_group(fast_lab):
     test_root_causes.Cluster(fast_lab)
     ada = start(fast_lab, backups=_DAILY, protect="true")
@@ -432,6 +439,7 @@ def test_a_programs_own_resource_does_not_import_a_foreign_one(lab):
     assert read_azure(lab)[nsg_id] == theirs
 
 
+@pytest.mark.long
 def test_commands_without_a_deployment_know_the_existing_group(fast_lab):
     ada = fast_lab.start(_SERVICES, volumes=notes.VOLUMES)
     ada.set("test", **_EXISTING)
@@ -445,6 +453,7 @@ def test_commands_without_a_deployment_know_the_existing_group(fast_lab):
     assert "Pull requests get no access" in previews.text
 
 
+@pytest.mark.long
 def test_backups_says_that_it_cannot_know_a_programs_group(fast_lab):
     ada = fast_lab.start(_SERVICES, volumes=notes.VOLUMES)
     assert "cannot find the backups" not in ada.must("backups").text

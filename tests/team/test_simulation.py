@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests import variations
 from tests.team.simulation import application, scenarios
 from tests.team.simulation.team import Event
 
@@ -34,7 +35,7 @@ _STORIES = {
 }
 
 
-@pytest.mark.parametrize("seed", [1, 2, _SEED_WITH_EVERY_COMMAND])
+@pytest.mark.parametrize("seed", variations.first([_SEED_WITH_EVERY_COMMAND, 1, 2]))
 def test_every_machine_deploys_the_same_and_no_bad_release_stays(seed):
     outcome = scenarios.play(scenarios.generate(seed))
 

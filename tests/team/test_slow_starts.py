@@ -34,6 +34,7 @@ def read_start_period(lab):
     return Service(lab.specs()["notes_db"]).health_check["StartPeriod"] / 10**9
 
 
+@pytest.mark.long
 def test_raising_the_version_restarts_a_database_once_and_says_why(fast_lab):
     story = Story(fast_lab, {"defaultsVersion": 2}, db=DATABASE)
     story.ada.set("dev", defaultsVersion=3)
@@ -51,6 +52,7 @@ def test_raising_the_version_restarts_a_database_once_and_says_why(fast_lab):
     assert len(fast_lab.tasks("notes_db", state="shutdown")) == 1
 
 
+@pytest.mark.long
 def test_a_rollback_to_an_older_release_does_not_restart_the_database(fast_lab):
     web = WEB | {"volumes": []}
     story = Story(fast_lab, {"defaultsVersion": 2}, db=DATABASE, web=web)
@@ -66,6 +68,7 @@ def test_a_rollback_to_an_older_release_does_not_restart_the_database(fast_lab):
     assert read_start_period(fast_lab) == 10 * MINUTE
 
 
+@pytest.mark.long
 def test_raising_the_version_does_not_end_the_rollback_of_a_check(fast_lab):
     story = Story(fast_lab, {"defaultsVersion": 2}, db=DATABASE)
     story.up(db=DATABASE | {"healthcheck": CHECK | {"test": "pg_isready -p 1"}})
@@ -106,6 +109,7 @@ def test_a_wrong_check_fails_a_new_database_after_one_start_period(fast_lab):
     assert 10 * MINUTE < read_clock(fast_lab) - began < 12 * MINUTE
 
 
+@pytest.mark.long
 def test_a_fixed_check_replaces_the_wrong_check_of_an_interrupted_update(fast_lab):
     story = Story(fast_lab, db=DATABASE)
     recover_for(fast_lab, math.inf)
@@ -123,6 +127,7 @@ def test_a_fixed_check_replaces_the_wrong_check_of_an_interrupted_update(fast_la
     )
 
 
+@pytest.mark.long
 def test_a_database_that_exits_fails_its_update_at_once(fast_lab):
     story = Story(fast_lab, db=DATABASE)
     fast_lab.fails = lambda container: "MODE=wrong" in container.get("Env", ())
@@ -134,6 +139,7 @@ def test_a_database_that_exits_fails_its_update_at_once(fast_lab):
     assert read_clock(fast_lab) - began < MINUTE
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "test"), [("store", "curl -f localhost"), ("web", "redis-cli -h a ping")]
 )
@@ -149,6 +155,7 @@ def test_a_web_service_with_one_sign_of_a_database_keeps_its_period(
     )
 
 
+@pytest.mark.long
 def test_the_label_that_the_warning_names_keeps_the_start_period(fast_lab):
     story = Story(fast_lab, {"defaultsVersion": 2}, db=DATABASE)
     story.ada.set("dev", defaultsVersion=3)
@@ -172,6 +179,7 @@ def test_restore_waits_for_the_recovery_of_the_snapshot(fast_lab):
     assert story.read()[0] == -1
 
 
+@pytest.mark.long
 def test_a_disk_move_waits_for_a_slow_start(fast_lab):
     story = Story(fast_lab, db=DATABASE)
     recover_for(fast_lab, 9 * MINUTE)
@@ -183,6 +191,7 @@ def test_a_disk_move_waits_for_a_slow_start(fast_lab):
     assert fast_lab.tasks("notes_db")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("seconds", "code", "most"), [(9 * MINUTE, 0, 11), (math.inf, 1, 15)]
 )
@@ -199,6 +208,7 @@ def test_recover_waits_for_one_start_period(fast_lab, monkeypatch, seconds, code
     assert 9 * MINUTE < read_clock(fast_lab) - began < most * MINUTE
 
 
+@pytest.mark.long
 def test_doctor_names_the_start_period_of_an_older_version(fast_lab, monkeypatch):
     story = Story(fast_lab, {"defaultsVersion": 2}, db=DATABASE)
     recover_for(fast_lab, 5 * MINUTE)

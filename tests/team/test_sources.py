@@ -2,13 +2,14 @@
 
 import pytest
 
+from tests import variations
 from tests.team import notes
 from tests.team.lab import FAST, WEB
 
 APP = {"image": "app:1", "deploy": FAST}
 
 
-@pytest.mark.parametrize("owner", ["ada", "bob"])
+@pytest.mark.parametrize("owner", variations.first(["ada", "bob"]))
 def test_untracked_files_do_not_end_a_rollback(fast_lab, owner):
     ada = fast_lab.start({"web": WEB}, {".gitignore": "cache/\n"})
     if owner == "ada":
@@ -27,6 +28,7 @@ def test_untracked_files_do_not_end_a_rollback(fast_lab, owner):
     assert fast_lab.running() == {"web": "v3"}
 
 
+@pytest.mark.long
 def test_a_compose_file_in_the_build_context_does_not_end_a_rollback(fast_lab):
     web = {**WEB, "build": "."}
     ada = fast_lab.start({"web": web}, notes.make_context("."))

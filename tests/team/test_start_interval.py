@@ -26,6 +26,7 @@ def roll_back_a_new_check(lab, version):
     return ada
 
 
+@pytest.mark.long
 def test_raising_the_version_announces_one_restart(fast_lab):
     ada = fast_lab.start(make_site())
     ada.set("dev", defaultsVersion=2)
@@ -43,6 +44,7 @@ def test_raising_the_version_announces_one_restart(fast_lab):
     assert RESTARTS not in again
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("before", "after"), [(2, 3), (3, 2)])
 def test_another_version_keeps_the_rollback_of_a_health_check(fast_lab, before, after):
     ada = roll_back_a_new_check(fast_lab, before)
@@ -56,6 +58,7 @@ def test_another_version_keeps_the_rollback_of_a_health_check(fast_lab, before, 
     assert RESTARTS not in output
 
 
+@pytest.mark.long
 def test_another_test_is_still_a_fix(fast_lab):
     ada = roll_back_a_new_check(fast_lab, 3)
     ada.compose(make_site("ready"))
@@ -92,6 +95,7 @@ def test_an_older_image_keeps_its_start_period_while_main_has_a_shorter_one(fast
     assert read_start_period(fast_lab, "prod") == 300 + 30 + 30
 
 
+@pytest.mark.long
 def test_an_image_from_another_stack_gets_a_shorter_start_period(fast_lab):
     ada = fast_lab.start({"web": WEB | {"ports": ["80:3000"]}}, stacks=("test", "prod"))
     ada.set("prod", imagesFrom="test")
@@ -104,6 +108,7 @@ def test_an_image_from_another_stack_gets_a_shorter_start_period(fast_lab):
     assert read_start_period(fast_lab, "prod") == 30
 
 
+@pytest.mark.long
 def test_a_service_that_no_longer_starts_first_does_not_restart_for_that(fast_lab):
     web = make_site()["web"] | {"mem_reservation": "1g"}
     ada = fast_lab.start({"web": web, "worker": WEB | {"mem_reservation": "512m"}})

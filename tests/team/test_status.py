@@ -60,6 +60,7 @@ def test_the_line_follows_a_release_a_rollback_and_a_failed_fix(ada):
     assert read_line(ada).startswith("Healthy.")
 
 
+@pytest.mark.long
 def test_a_partly_failed_release_is_not_healthy_until_it_is_rolled_back(
     ada, monkeypatch
 ):
@@ -81,6 +82,7 @@ def test_a_partly_failed_release_is_not_healthy_until_it_is_rolled_back(
     assert read_line(ada) == f"Healthy. {release}."
 
 
+@pytest.mark.long
 def test_applications_at_different_releases_are_listed(ada):
     first = read_commit(ada)
     ada.set("dev", applications=["notes=../compose.yaml", "wiki=../wiki.yaml"])
@@ -96,6 +98,7 @@ def test_applications_at_different_releases_are_listed(ada):
     assert ada.must("status --json").json["release"] is None
 
 
+@pytest.mark.long
 def test_a_service_that_was_stopped_or_removed_by_hand_is_not_healthy(ada):
     client = open_client(ada)
     services = ada.lab.wait_for(client.request("GET", "/services"))
@@ -110,6 +113,7 @@ def test_a_service_that_was_stopped_or_removed_by_hand_is_not_healthy(ada):
     assert read_line(ada).startswith("Not healthy: service notes_web is missing.")
 
 
+@pytest.mark.long
 def test_a_lost_host_is_the_main_reason(ada, monkeypatch):
     outage = outages.Outages(ada.lab, monkeypatch)
     worker = outage.find_record("worker-0").name
@@ -124,6 +128,7 @@ def test_a_lost_host_is_the_main_reason(ada, monkeypatch):
     )
 
 
+@pytest.mark.long
 def test_a_record_of_another_format_does_not_hide_the_tables(ada, monkeypatch):
     monkeypatch.setattr(storage, "FORMAT", 0)
 

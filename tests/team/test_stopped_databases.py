@@ -34,6 +34,7 @@ def test_a_stopped_database_is_reported_until_up_starts_it(fast_lab, monkeypatch
     assert fast_lab.tasks("notes_db")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("database", [DATABASE, CHECKED])
 def test_recover_starts_a_database_with_its_host(fast_lab, monkeypatch, database):
     story = Story(fast_lab, web=service(), db=database)
@@ -44,6 +45,7 @@ def test_recover_starts_a_database_with_its_host(fast_lab, monkeypatch, database
     assert fast_lab.tasks("notes_db")
 
 
+@pytest.mark.long
 def test_doctor_names_the_start_period_of_a_stopped_recovery(fast_lab, monkeypatch):
     story = Story(fast_lab, {"defaultsVersion": 2}, web=service(), db=CHECKED)
     recover_for(fast_lab, 5 * MINUTE)
@@ -57,6 +59,7 @@ def test_doctor_names_the_start_period_of_a_stopped_recovery(fast_lab, monkeypat
     assert fast_lab.tasks("notes_db")
 
 
+@pytest.mark.long
 def test_a_check_that_never_passes_fails_the_first_deployment(fast_lab):
     story = Story(fast_lab, web=service())
     recover_for(fast_lab, math.inf)

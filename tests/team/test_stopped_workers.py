@@ -9,6 +9,7 @@ import pytest
 import yaml
 
 from azure_swarm.operate.health import inspection
+from tests import variations
 from tests.doubles import virtual_time
 from tests.team import notes, outages
 from tests.team.lab import FAST, WEB
@@ -102,6 +103,7 @@ def test_each_command_reports_a_stopped_worker_and_how_to_start_it(fast_lab):
     assert "Nothing is wrong" in team.ada.must("doctor").text
 
 
+@pytest.mark.long
 def test_a_worker_stays_reported_after_its_host_has_restarted(fast_lab):
     team = Team(fast_lab, "app", command="php artisan queue:work --max-jobs=1000")
     team.end(1)
@@ -111,6 +113,7 @@ def test_a_worker_stays_reported_after_its_host_has_restarted(fast_lab):
     assert team.ada.run("doctor").code == 1
 
 
+@pytest.mark.long
 def test_the_policy_for_a_worker_starts_it_and_keeps_it_running(fast_lab):
     team = Team(fast_lab, "mailer", command="python main.py")
     team.end(_HOUR)
@@ -121,6 +124,7 @@ def test_the_policy_for_a_worker_starts_it_and_keeps_it_running(fast_lab):
     assert team.states == ["complete", "complete", "running"]
 
 
+@pytest.mark.long
 def test_the_advice_also_replaces_a_policy_under_deploy(fast_lab):
     policy = {"restart_policy": {"condition": "on-failure"}}
     team = Team(fast_lab, "worker", deploy=FAST | policy)
@@ -129,6 +133,7 @@ def test_the_advice_also_replaces_a_policy_under_deploy(fast_lab):
     assert "Healthy" in team.declare(team.ada.run("doctor"), "worker").text
 
 
+@pytest.mark.long
 def test_a_slow_job_is_reported_but_runs_again_only_when_it_is_declared(fast_lab):
     team = Team(fast_lab, "import", **make_job("sleep 1000; exit 0"))
     team.end(1000)
@@ -144,6 +149,7 @@ def test_a_slow_job_is_reported_but_runs_again_only_when_it_is_declared(fast_lab
     assert team.states == ["complete"] * 2
 
 
+@pytest.mark.long
 def test_a_worker_is_recognized_by_its_earlier_version(fast_lab):
     team = Team(fast_lab, "mailer")
     team.ada.release("v2")
@@ -152,6 +158,7 @@ def test_a_worker_is_recognized_by_its_earlier_version(fast_lab):
     assert _STOPPED in team.ada.run("doctor").text
 
 
+@pytest.mark.long
 def test_a_worker_with_one_stopped_replica_is_not_healthy(fast_lab):
     team = Team(fast_lab, "mailer", deploy=FAST | {"replicas": 2})
     team.end(1)
@@ -163,6 +170,7 @@ def test_a_worker_with_one_stopped_replica_is_not_healthy(fast_lab):
     assert team.states.count("running") == 2
 
 
+@pytest.mark.long
 def test_a_worker_without_attempts_is_not_healthy(fast_lab):
     team = Team(fast_lab, "worker", restart="on-failure:1")
     for _ in range(2):
@@ -177,11 +185,13 @@ def test_a_worker_without_attempts_is_not_healthy(fast_lab):
 
 @pytest.mark.parametrize(
     ("name", "keys"),
-    [
-        ("create-queues", {}),
-        ("assets", {}),
-        ("migrate", _CHECK),
-    ],
+    variations.first(
+        [
+            ("create-queues", {}),
+            ("assets", {}),
+            ("migrate", _CHECK),
+        ]
+    ),
 )
 def test_a_finished_job_stays_done_after_its_host_has_restarted(fast_lab, name, keys):
     team = Team(fast_lab, name, **make_job(), **keys)
@@ -194,6 +204,7 @@ def test_a_finished_job_stays_done_after_its_host_has_restarted(fast_lab, name, 
     assert team.states == ["complete"]
 
 
+@pytest.mark.long
 def test_a_health_check_proves_nothing_after_a_host_has_restarted(fast_lab):
     team = Team(fast_lab, "assets", **make_job(), **_CHECK)
     team.stop_host()
@@ -204,6 +215,7 @@ def test_a_health_check_proves_nothing_after_a_host_has_restarted(fast_lab):
     assert team.states == ["complete"]
 
 
+@pytest.mark.long
 def test_a_failed_job_with_a_health_check_is_not_started_with_its_host(fast_lab):
     team = Team(fast_lab, "migrate", restart="no", **_CHECK)
     team.end(1, "failed")
@@ -214,6 +226,7 @@ def test_a_failed_job_with_a_health_check_is_not_started_with_its_host(fast_lab)
     assert team.states == ["failed"]
 
 
+@pytest.mark.long
 def test_up_starts_a_worker_that_has_long_passed_its_health_check(fast_lab):
     team = Team(fast_lab, "mailer", **_CHECK)
     team.end(_HOUR)

@@ -89,6 +89,7 @@ def test_the_confirmation_shows_the_preview_and_a_no_changes_nothing(fast_lab, a
     assert fast_lab.running()["web"] == "v2"
 
 
+@pytest.mark.long
 def test_a_note_appears_when_it_first_applies_and_a_warning_every_time(fast_lab):
     ada = fast_lab.start({"web": WEB | {"privileged": True, "ports": ["81:80"]}})
     ada.set("dev", publicPorts=[], backups={"schedule": "0 3 * * *", "keepDays": 7})
@@ -118,6 +119,7 @@ def test_a_release_during_the_confirmation_is_not_overwritten(fast_lab, ada):
     assert (result.code, fast_lab.running()["web"]) == (1, "v3")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("web", "action", "reasons"),
     [
@@ -141,6 +143,7 @@ def test_the_announced_restarts_are_the_real_restarts(
     assert has_restarted == (action == "restart") == bool(plan["downtime"])
 
 
+@pytest.mark.long
 def test_a_new_volume_causes_no_downtime_of_the_other_database(fast_lab, ada):
     second = notes.DATABASE | {"volumes": ["more:/var/lib/mysql"]}
     ada.compose(make_services() | {"second": second}, volumes={"data": {}, "more": {}})
@@ -165,6 +168,7 @@ def test_json_is_the_only_output_on_stdout_after_a_success_and_a_failure(ada):
     assert failed.json["error"].startswith("Service 'notes_web' failed")
 
 
+@pytest.mark.long
 def test_a_failed_preview_prints_its_error_for_the_pull_request_and_no_plan(ada):
     ada.compose(make_services(imgae="typo"), volumes=notes.VOLUMES)
 
@@ -175,6 +179,7 @@ def test_a_failed_preview_prints_its_error_for_the_pull_request_and_no_plan(ada)
     assert result.stdout.count("services.web.imgae") == 1
 
 
+@pytest.mark.long
 def test_an_older_project_keeps_the_output_of_pulumi_unless_it_asks(ada):
     ada.set("dev", defaultsVersion=1)
 

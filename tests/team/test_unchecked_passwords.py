@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests import variations
 from tests.team.data_story import Story, service
 
 _WARNING = "only to an empty volume"
@@ -23,13 +24,15 @@ def _rotate(story):
 
 @pytest.mark.parametrize(
     ("server", "advice"),
-    [
-        (service(image="rabbitmq:4", environment=_RABBIT), "change_password"),
-        (
-            service("data:/data/db", image="mongo:7", environment=_MONGO),
-            "db.changeUserPassword",
-        ),
-    ],
+    variations.first(
+        [
+            (service(image="rabbitmq:4", environment=_RABBIT), "change_password"),
+            (
+                service("data:/data/db", image="mongo:7", environment=_MONGO),
+                "db.changeUserPassword",
+            ),
+        ]
+    ),
     ids=["RabbitMQ", "MongoDB"],
 )
 def test_a_new_password_is_explained_once(fast_lab, server, advice):
@@ -50,6 +53,7 @@ def test_a_new_password_is_explained_once(fast_lab, server, advice):
     assert _WARNING not in story.first + story.up()
 
 
+@pytest.mark.long
 def test_a_new_user_must_be_created(fast_lab):
     story = _start(fast_lab, db=service(image="rabbitmq:4", environment=_RABBIT))
     renamed = _RABBIT | {"RABBITMQ_DEFAULT_USER": "other"}
@@ -59,6 +63,7 @@ def test_a_new_user_must_be_created(fast_lab):
     assert "Create that user" in update
 
 
+@pytest.mark.long
 def test_an_empty_volume_takes_the_new_password(fast_lab):
     keys = {"image": "mongo:7", "environment": _MONGO}
     story = _start(fast_lab, db=service("data:/data/db", **keys))

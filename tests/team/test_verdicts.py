@@ -230,7 +230,19 @@ STATES = [
 
 
 _ON_PULUMI = ("restored_failure", "failed_build", "failed_job", "rolled_back_job")
-_CASES = [pytest.param("fast_lab", *row, id=row[0]) for row in STATES] + [
+_IN_CI = (
+    "nothing",
+    "restored_failure",
+    "crash_loop",
+    "lost_quorum",
+    "colleagues_update",
+)
+_CASES = [
+    pytest.param(
+        "fast_lab", *row, id=row[0], marks=() if row[0] in _IN_CI else pytest.mark.long
+    )
+    for row in STATES
+] + [
     pytest.param("lab", *row, id=f"{row[0]} on Pulumi", marks=pytest.mark.long)
     for row in STATES
     if row[0] in _ON_PULUMI
@@ -272,6 +284,7 @@ def test_all_views_agree_and_their_advice_ends_in_healthy(
     assert ada.must("status").stdout.startswith("Healthy.")
 
 
+@pytest.mark.long
 def test_a_site_that_is_down_comes_before_another_problem(fast_lab):
     story = Story(fast_lab, 1)
     story.crash_loop()
@@ -286,6 +299,7 @@ def test_a_site_that_is_down_comes_before_another_problem(fast_lab):
     assert (recovery.code, recovery.last) == (1, status.splitlines()[0])
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_killed", [True, False])
 def test_the_advice_for_an_update_that_kept_the_images_releases_no_code(
     fast_lab, is_killed
@@ -308,6 +322,7 @@ def test_the_advice_for_an_update_that_kept_the_images_releases_no_code(
     assert (story.team.serving(), story.team.migrations) == ({"v1"}, ["v1"])
 
 
+@pytest.mark.long
 def test_a_failed_first_release_is_not_serving(fast_lab):
     team = one_source.Team(fast_lab)
     team.fail_migration("v1")
@@ -315,6 +330,7 @@ def test_a_failed_first_release_is_not_serving(fast_lab):
     assert "Not healthy: the first release has failed." in team.ada.run("up --yes").text
 
 
+@pytest.mark.long
 def test_the_dashboard_lists_what_each_release_has_changed(fast_lab, monkeypatch):
     ada = fast_lab.start({"web": WEB, "cache": {"image": "redis:7"}})
     ada.must("up --yes")

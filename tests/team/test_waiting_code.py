@@ -3,6 +3,7 @@
 import pytest
 
 from azure_swarm.engine_api import Service
+from tests import variations
 from tests.team import ahead, notes, starting_points
 from tests.team.ahead import AFTER_JOB, DATABASE, KEYED, PROMOTE, STACKS, UP
 from tests.team.lab import FAST, WEB
@@ -32,7 +33,7 @@ def merge_next_version(lab, **settings):
     return ada
 
 
-@pytest.mark.parametrize("settings", [{}, {"mirroredImages": ["*"]}])
+@pytest.mark.parametrize("settings", variations.first([{}, {"mirroredImages": ["*"]}]))
 def test_a_tag_in_a_variable_waits_for_its_promotion(fast_lab, settings):
     ada = merge_next_version(fast_lab, **settings)
     running = fast_lab.running("prod")
@@ -51,6 +52,7 @@ def test_a_tag_in_a_variable_waits_for_its_promotion(fast_lab, settings):
     assert fast_lab.running("prod") == fast_lab.running("test")
 
 
+@pytest.mark.long
 def test_a_tag_that_was_deployed_on_request_stays(fast_lab):
     ada = merge_next_version(fast_lab)
 
@@ -61,6 +63,7 @@ def test_a_tag_that_was_deployed_on_request_stays(fast_lab):
     assert "waits" not in later.text
 
 
+@pytest.mark.long
 def test_a_reverted_setting_does_not_bring_back_a_rejected_pulled_image(fast_lab):
     def make_services(tag):
         queue = {"API_KEY": "${API_KEY}", "QUEUE": "${QUEUE:-sync}"}
@@ -93,7 +96,7 @@ def start_with_blog(lab):
     return ada
 
 
-@pytest.mark.parametrize("is_deleted", [False, True])
+@pytest.mark.parametrize("is_deleted", variations.first([False, True]))
 def test_an_application_that_main_has_removed_stays_until_the_release(
     fast_lab, is_deleted
 ):
@@ -113,6 +116,7 @@ def test_an_application_that_main_has_removed_stays_until_the_release(
     assert list(fast_lab.specs("prod")) == ["notes_web"]
 
 
+@pytest.mark.long
 def test_the_port_of_an_application_that_stays_is_not_closed(fast_lab):
     ada = start_with_blog(fast_lab)
     list_applications(ada, publicPorts=[])
@@ -124,6 +128,7 @@ def test_the_port_of_an_application_that_stays_is_not_closed(fast_lab):
     assert "'blog' still publish the ports" in ahead.unwrap(refused.text)
 
 
+@pytest.mark.long
 def test_an_application_that_main_has_added_waits_for_its_release(fast_lab):
     ada = ahead.start(fast_lab, {"web": KEYED, "db": DATABASE})
     ada.write("blog/compose.yaml", "services: {site: {build: .}}")
@@ -141,6 +146,7 @@ def test_an_application_that_main_has_added_waits_for_its_release(fast_lab):
     assert len(fast_lab.tasks("blog_site", "prod")) == 2
 
 
+@pytest.mark.long
 def test_one_commit_renames_a_scaled_service_for_an_update_and_for_its_release(
     fast_lab,
 ):
@@ -170,6 +176,7 @@ def move_mail_server(lab, *, after_bad_code):
     return ada
 
 
+@pytest.mark.long
 def test_a_rollback_of_code_leaves_a_later_setting_to_the_user(fast_lab):
     ada = move_mail_server(fast_lab, after_bad_code=True)
 
@@ -190,6 +197,7 @@ def test_a_rollback_of_code_leaves_a_later_setting_to_the_user(fast_lab):
     assert ahead.read_variables(fast_lab) == {"SMTP_HOST": "old"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("after_bad_code", "line"), [(False, "1"), (True, "")])
 def test_a_rollback_of_only_a_setting_restores_it(fast_lab, after_bad_code, line):
     ada = move_mail_server(fast_lab, after_bad_code=after_bad_code)
@@ -199,7 +207,7 @@ def test_a_rollback_of_only_a_setting_restores_it(fast_lab, after_bad_code, line
     assert ahead.read_variables(fast_lab) == {"SMTP_HOST": "old"}
 
 
-@pytest.mark.parametrize("option", ["", "--keep-images"])
+@pytest.mark.parametrize("option", variations.first(["", "--keep-images"]))
 def test_edits_with_the_running_images_upgrade_no_database_then_or_later(
     fast_lab, option
 ):
@@ -219,12 +227,14 @@ def test_edits_with_the_running_images_upgrade_no_database_then_or_later(
     assert fast_lab.running("prod")["db"] == fast_lab.running("test")["db"]
 
 
+@pytest.mark.long
 def test_a_promotion_names_each_changed_tag(fast_lab):
     ada = merge_next_version(fast_lab)
 
     assert "Service notes_web changes from wiki:1 to wiki:2." in ada.must(PROMOTE).text
 
 
+@pytest.mark.long
 def test_a_rollback_of_code_restores_a_later_command(fast_lab):
     ada = ahead.start(fast_lab, {"web": KEYED | {"command": ["serve"]}})
     ada.code("v2")
