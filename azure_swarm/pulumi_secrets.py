@@ -18,9 +18,11 @@ lazy from cryptography.hazmat.primitives import hashes
 lazy from cryptography.hazmat.primitives.ciphers import aead
 lazy from cryptography.hazmat.primitives.kdf import pbkdf2
 
+from azure_swarm import user_files
+
 # The salt has 8 bytes, or 16 in the stacks of newer versions of Pulumi.
 _SALT = re.compile(
-    rb"^encryptionsalt: (v1:(?:[A-Za-z0-9+/]{11}=|[A-Za-z0-9+/]{22}==):[\w+/=:]+)",
+    r"^encryptionsalt: (v1:(?:[A-Za-z0-9+/]{11}=|[A-Za-z0-9+/]{22}==):[\w+/=:]+)",
     re.MULTILINE,
 )
 _ITERATIONS = 1_000_000
@@ -33,8 +35,8 @@ class DecryptionError(Exception):
 
 def find_salt(settings: pathlib.Path) -> str:
     """Return the encryption salt in a stack's settings file; empty if there is none."""
-    found = _SALT.search(settings.read_bytes()) if settings.exists() else None
-    return found[1].decode() if found else ""
+    found = _SALT.search(user_files.read_for_search(settings))
+    return found[1] if found else ""
 
 
 @functools.cache

@@ -6,6 +6,7 @@ without an end. And other programs may read and write it at the same time.
 
 import contextlib
 import errno
+import json
 import os
 import pathlib
 import stat
@@ -30,6 +31,35 @@ def read(file: pathlib.Path, most: int = _MOST_BYTES) -> bytes:
     if len(data) > most:
         raise OSError(errno.EFBIG, f"Has more than {most} bytes", str(file))
     return data
+
+
+def decode(data: bytes, errors: str = "strict") -> str:
+    """Return a user's text: UTF-8, or UTF-16 with a BOM, as Windows PowerShell writes it.
+
+    Raise a `UnicodeDecodeError`. Docker and git do not read UTF-16, so their own files,
+    such as a .dockerignore, must not be decoded here.
+    """
+    return data.decode(_find_encoding(data), errors)
+
+
+def _find_encoding(data: bytes) -> str:
+    # In exactly three bytes, it looks only for a BOM, and does not guess from null bytes.
+    return json.detect_encoding(data[:3].ljust(3))
+
+
+def read_for_search(file: pathlib.Path) -> str:
+    """Return a file's text with its invalid bytes replaced; empty if there is no such file."""
+    return decode(file.read_bytes(), "replace") if file.is_file() else ""
+
+
+def edit_text(file: pathlib.Path, change: Callable[[str], str]) -> None:
+    """Like `edit`, for the text of a file, which keeps its encoding."""
+
+    def change_bytes(before: bytes) -> bytes:
+        text = change(decode(before, "surrogateescape"))
+        return text.encode(_find_encoding(before), "surrogateescape")
+
+    edit(file, change_bytes)
 
 
 def edit(file: pathlib.Path, change: Callable[[bytes], bytes]) -> None:

@@ -21,7 +21,6 @@ NOTHING_DELETED = (
 )
 """The program's last error after a failed resource, which the summary of an update omits."""
 
-_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _STANDARD_PROGRAM = re.compile(
     rb"^[^#\n]*stacks(\.| import \(?\s*(\w+,\s*)*)main\b",
     re.MULTILINE,
@@ -92,7 +91,7 @@ def make_update_command(commands: hints.Hints, key: str, value: int) -> str:
 @functools.cache
 def _parse_project(content: bytes) -> tuple[str, str]:
     """Return the runtime and the program's path from the content of a Pulumi.yaml."""
-    project = yaml.load(content, _LOADER)
+    project = yaml.load(content, yaml.CSafeLoader)
     runtime = project["runtime"]
     name = runtime if isinstance(runtime, str) else runtime["name"]
     return name, project.get("main", ".")

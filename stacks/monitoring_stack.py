@@ -7,7 +7,7 @@ import shutil
 import pulumi
 import yaml
 
-from azure_swarm import defaults
+from azure_swarm import defaults, user_files
 from azure_swarm.boot import container_logs
 from azure_swarm.components import cluster, last_update
 from azure_swarm.components.registry import build_context
@@ -98,7 +98,7 @@ def _read_monitoring(
 
     groups = []
     for name in ("alerts.yml", *added):
-        text = find(name).read_text(encoding="utf-8")
+        text = user_files.decode(find(name).read_bytes())
         if rules.revises_alerts:
             text = text.replace(_RELEASING_ADVICE, _REVISED_ADVICE)
         groups += yaml.safe_load(text)["groups"]

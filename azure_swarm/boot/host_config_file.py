@@ -4,7 +4,6 @@ Messages show keys, paths and names, but no content of a file: it may be secret.
 """
 
 import base64
-import codecs
 import difflib
 import json
 import pathlib
@@ -139,9 +138,7 @@ def read(file: pathlib.Path, *, is_debian: bool = False) -> host_config.HostConf
 def _load(file: pathlib.Path) -> Any:
     """Return the value of a file. The errors of PyYAML would quote its lines."""
     try:
-        data = user_files.read(file)
-        is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-        text = data.decode("utf-16" if is_wide else "utf-8-sig")
+        text = user_files.decode(user_files.read(file))
         if other := _OTHER_FORMATS.match(text):
             raise _refuse("the file", "a plain cloud-config", repr(other[1]))
         return yaml.load(text, _Loader)
@@ -149,6 +146,8 @@ def _load(file: pathlib.Path) -> Any:
         raise
     except OSError as error:
         raise FileError(f"the file cannot be read: {error.strerror}") from error
+    except UnicodeDecodeError as error:
+        raise FileError(characters.NOT_UTF_8) from error
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 1
         found = f"a syntax error in line {line} or before it"

@@ -12,11 +12,11 @@ import re
 import subprocess
 import sys
 
-from azure_swarm import operate
+from azure_swarm import operate, user_files
 from azure_swarm.operate import projects, terminal
 
 _PACKAGE = pathlib.Path(__file__).resolve().parents[1]
-_PIN = re.compile(rb"^\s*(azure[-_]swarm(?:[-_]core)?)\s*[@=<>~]", re.MULTILINE)
+_PIN = re.compile(r"^\s*(azure[-_]swarm(?:[-_]core)?)\s*[@=<>~]", re.MULTILINE)
 _QUOTED_LINES = 10
 # How pip refuses a package because of its `Requires-Python`.
 _OTHER_PYTHON = "requires a different Python"
@@ -62,7 +62,7 @@ def install(project: projects.Project, environment: pathlib.Path) -> bool:
         # Another command may be installing.
         fcntl.flock(file, fcntl.LOCK_EX)
         text = file.read()
-        pin = _PIN.search(text)
+        pin = _PIN.search(user_files.decode(text, "replace"))
         python = environment / "bin/python"
         stamp = environment / "azure-swarm.installed"
         if not pin or (stamp.exists() and stamp.read_text() == _hash(text, python)):
@@ -80,7 +80,7 @@ def install(project: projects.Project, environment: pathlib.Path) -> bool:
             _run(project, *pip, "install", "--dry-run", "-r", requirements.name)
             stamp.unlink()
         # pip treats a different commit with the same version number as already installed.
-        _run(project, *pip, "uninstall", "--yes", pin[1].decode())
+        _run(project, *pip, "uninstall", "--yes", pin[1])
         # Byte-compiling the mostly unused Azure SDK would double the installation time.
         _run(project, *pip, "install", "--no-compile", "-r", requirements.name)
         stamp.write_text(_hash(text, python))

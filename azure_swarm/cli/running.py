@@ -10,7 +10,7 @@ import re
 import sys
 from typing import Any
 
-from azure_swarm import operate, setup
+from azure_swarm import operate, setup, user_files
 from azure_swarm.arm import temporary_rules
 from azure_swarm.cli import commands, declarations, schema
 from azure_swarm.operate import clouds, projects, settings_files, terminal
@@ -137,7 +137,7 @@ def _require_readable_secrets(stack: Stack) -> None:
     Pulumi's own error only mentions the cipher.
     """
     file = stack.project.find_settings_file(stack.name)
-    if not file.exists() or b"secure:" not in file.read_bytes():
+    if "secure:" not in user_files.read_for_search(file):
         return
     try:
         stack.pulumi.read("config", "--show-secrets", "--json")

@@ -4,12 +4,14 @@ Web pages, chats and word processors replace spaces, quotes and dashes by charac
 that look the same, and add some that nobody sees.
 """
 
-import codecs
 import pathlib
 import re
 import unicodedata
 
+from azure_swarm import user_files
 from azure_swarm.compose import errors
+
+NOT_UTF_8 = "the file must be UTF-8 text; save it in that encoding"
 
 _INVISIBLE = r"\xa0\xad\u200b\u200e\u202a\u202c\u202f\u2060\ufeff"
 _QUOTES = r"\u2018\u2019\u201c\u201d\u201e"
@@ -26,15 +28,13 @@ _NAMES = {"\t": "a tab", " ": "a space"}
 
 
 def decode(data: bytes, file: pathlib.Path) -> str:
-    """Return the text of a file in UTF-8, or in UTF-16 as Windows PowerShell writes it."""
-    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    encoding = "utf-16" if is_wide else "utf-8-sig"
+    """Return the text of a file, or raise a `FileError` with the first invalid line."""
     try:
-        return data.decode(encoding)
+        return user_files.decode(data)
     except UnicodeDecodeError as error:
         before = error.object[: error.start].decode(error.encoding)
         line = before.count("\n") + 1
-        raise errors.FileError(file, "the file must be UTF-8 text.", line) from error
+        raise errors.FileError(file, f"{NOT_UTF_8}.", line) from error
 
 
 def find_suspect(text: str) -> str | None:

@@ -6,7 +6,7 @@ import posixpath
 import re
 
 from azure_swarm import lookups
-from azure_swarm.compose import dockerfiles, errors, model
+from azure_swarm.compose import characters, dockerfiles, errors, model
 
 _WILDCARDS = {"**": "(.*/)?", "**/": "(.*/)?", "*": "[^/]*", "?": "[^/]"}
 # Wildcards, a set of characters, an escaped character, or any other one.
@@ -26,7 +26,10 @@ class Ignored:
     """
 
     def __init__(self, file: pathlib.Path) -> None:
-        content = file.read_text(encoding="utf-8-sig") if file.is_file() else ""
+        try:
+            content = file.read_text(encoding="utf-8-sig") if file.is_file() else ""
+        except UnicodeDecodeError as error:
+            raise errors.FileError(file, f"{characters.NOT_UTF_8}.") from error
         self._patterns: list[tuple[re.Pattern[str], bool]] = []
         # How the paths of exceptions begin, up to the first wildcard.
         self._exceptions: list[str] = []

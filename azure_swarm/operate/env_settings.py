@@ -6,7 +6,7 @@ import pathlib
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm import compose, operate, pulumi_files
+from azure_swarm import compose, operate, pulumi_files, user_files
 from azure_swarm.compose import env_files, env_sources, scalars, stand_ins
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.stacks import Stack
@@ -25,7 +25,7 @@ def read_if_set(stack: Stack) -> env_sources.StoredFiles:
     """Decrypt a stack's env files, but do not start Pulumi if `envFiles` is not set."""
     # The sandbox has its secrets in its own copy of the stack's file.
     file = stack.cloud.find_settings_file(stack.name)
-    is_in_file = file.exists() and env_sources.SETTING.encode() in file.read_bytes()
+    is_in_file = env_sources.SETTING in user_files.read_for_search(file)
     if is_in_file or stack.settings.get(env_sources.SETTING):
         return read(stack)
     return env_sources.StoredFiles()

@@ -12,7 +12,6 @@ from azure_swarm import hints, operate
 FILE = "Pulumi.yaml"
 FOLDER = "deploy"
 """`init` writes the project into this folder of the application's repository."""
-_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -31,7 +30,7 @@ class Project:
         """
         file = self.folder / FILE
         try:
-            found = yaml.load(file.read_bytes(), _LOADER)
+            found = yaml.load(file.read_bytes(), yaml.CSafeLoader)
         except yaml.YAMLError as error:
             problem = " ".join(str(error).split())
             raise operate.ToolError(f"{file} must be YAML; {problem}.") from error

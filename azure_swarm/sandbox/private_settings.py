@@ -127,8 +127,8 @@ class PrivateSettings:
     @functools.cached_property
     def _project_name(self) -> str:
         file = self._mirrored_file.with_name("Pulumi.yaml")
-        loader = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
-        project = yaml.load(file.read_bytes(), loader) if file.exists() else None
+        content = file.read_bytes() if file.exists() else b""
+        project = yaml.load(content, yaml.CSafeLoader)
         return str(project.get("name", "")) if isinstance(project, dict) else ""
 
 

@@ -43,7 +43,6 @@ from azure_swarm.sandbox import home, private_settings
 SANDBOX = pathlib.Path(__file__).resolve().parent
 SALT = "encryptionsalt:"
 SECRETS = (SALT, "secretsprovider:", "encryptedkey:")
-BOM = "\ufeff"
 PROJECT = "Pulumi.yaml"
 NAME = re.compile(r"""^name: *["']?([\w.-]+)""", re.MULTILINE)
 PROVIDERS = "\n  providers:\n"
@@ -71,7 +70,7 @@ def is_configuration(name: str) -> bool:
 
 
 def without_secrets(text: str) -> str:
-    lines = text.removeprefix(BOM).splitlines(keepends=True)
+    lines = text.splitlines(keepends=True)
     return "".join(line for line in lines if not line.startswith(SECRETS))
 
 
@@ -80,7 +79,7 @@ def with_secrets_of(original: str, text: str) -> str:
 
     Each line stays on its side of the settings: before or after them.
     """
-    original_head, original_settings = split_at_settings(original.removeprefix(BOM))
+    original_head, original_settings = split_at_settings(original)
     before = [line for line in original_head if line.startswith(SECRETS)]
     after = [line for line in original_settings if line.startswith(SECRETS)]
     head, settings = split_at_settings(end_line(text))
@@ -138,12 +137,19 @@ def with_packages(text: str, project: pathlib.Path) -> str:
     return re.sub(sections, rebase, text, flags=re.MULTILINE)
 
 
+def read_original(path: pathlib.Path) -> str:
+    """Return the text of a project's file, or nothing if there is none."""
+    content = path.read_bytes() if path.exists() else b""
+    try:
+        # Pulumi reports invalid UTF-8, and only to the commands that need the file.
+        return user_files.decode(content, "surrogateescape")
+    except UnicodeDecodeError:
+        sys.exit(f"azure-swarm: {path} must be UTF-8 text; save it in that encoding.")
+
+
 def read(path: pathlib.Path) -> str:
-    """Return the text of a file, or nothing if there is none."""
-    if not path.exists():
-        return ""
-    # A comment may be in any encoding.
-    return path.read_bytes().decode("utf-8", "surrogateescape")
+    """Return the text of a file that `encode` or Pulumi wrote, or nothing if there is none."""
+    return path.read_bytes().decode("utf-8", "surrogateescape") if path.exists() else ""
 
 
 def encode(text: str) -> bytes:
@@ -171,14 +177,14 @@ def mirror(project: pathlib.Path) -> None:
         ):
             link.unlink()
 
-    stacks = [read(path) for path in get_original().glob("Pulumi.*.yaml")]
+    stacks = [read_original(path) for path in get_original().glob("Pulumi.*.yaml")]
     looks_outside = any("../" in settings for settings in stacks)
     runs_in_place = looks_outside or SANDBOX.parents[1] != get_original()
     for entry in get_original().iterdir():
         is_ours = entry == project.parent or is_configuration(entry.name)
         left_out = is_ours or entry.name == ".git"
         if entry.name == PROJECT:
-            text = with_plugins(with_packages(read(entry), project))
+            text = with_plugins(with_packages(read_original(entry), project))
             if runs_in_place:
                 text = with_program(text)
             user_files.write_private(project / PROJECT, encode(text))
@@ -204,7 +210,7 @@ def synchronize(project: pathlib.Path) -> None:
 
 def synchronize_file(project: pathlib.Path, name: str) -> None:
     agreed = home.get_beside(project, "settings") / name
-    original = read(get_original() / name)
+    original = read_original(get_original() / name)
     copy = read_copy(project / name)
     last = read(agreed) if copy else ""
     private = private_settings.PrivateSettings(project / name)
@@ -218,8 +224,8 @@ def synchronize_file(project: pathlib.Path, name: str) -> None:
             changed = private.take_changes(original, last, pulumis)
         else:
             changed = with_secrets_of(original, pulumis)
-        edit = functools.partial(change, encode(original), encode(changed or "\n"))
-        user_files.edit(get_original() / name, edit)
+        edit = functools.partial(change, original, changed or "\n")
+        user_files.edit_text(get_original() / name, edit)
         yours = make_copy(private, changed, pulumis)
     elif is_changed and last and pulumis != yours:
         print(
@@ -257,7 +263,8 @@ def find_mirror(place: home.Home, original: pathlib.Path) -> pathlib.Path:
     Projects that refer to each other's stacks share a sandbox, but not their settings.
     """
     first = place.folder / "project"
-    own, firsts = (NAME.findall(read(folder / PROJECT)) for folder in (original, first))
+    own = NAME.findall(read_original(original / PROJECT))
+    firsts = NAME.findall(read(first / PROJECT))
     is_renamed = (first / PROGRAM).resolve() == original
     if own and firsts and own != firsts and not is_renamed:
         return place.folder / f"project-{own[0]}"
@@ -273,7 +280,7 @@ def update_mirror(place: home.Home) -> pathlib.Path:
     return project
 
 
-def change(original: bytes, changed: bytes, found: bytes) -> bytes:
+def change(original: str, changed: str, found: str) -> str:
     """Return the changed text, unless somebody else has changed the original, too."""
     return changed if found == original else found
 

@@ -6,7 +6,7 @@ import pathlib
 import re
 from collections.abc import Iterator
 
-from azure_swarm import compose
+from azure_swarm import compose, user_files
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service, databases
 from azure_swarm.scaffold import ignores, local_mounts, review, trial
@@ -62,7 +62,7 @@ def _check_dotenv(
     model = file if file.is_file() else review.find_example(file)
     if model is None or ignores.ask_git(build.context, "ls-files", "--", file.name):
         return
-    names = _BUILD_TIME_VARIABLE.findall(model.read_text("utf-8", errors="replace"))
+    names = _BUILD_TIME_VARIABLE.findall(user_files.read_for_search(model))
     has_build_step = re.search(
         r"(npm run|yarn|pnpm)( run)? build", dockerfiles.read_text(build)
     )

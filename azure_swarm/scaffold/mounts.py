@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from azure_swarm import compose
+from azure_swarm import compose, user_files
 from azure_swarm.compose import (
     dockerfiles,
     env_files,
@@ -383,7 +383,7 @@ class _Rewrite:
 
     def _warn_of_overrides(self, file: pathlib.Path, path: str) -> None:
         """Warn of the values that took precedence over a `.env` that the application read."""
-        text = file.read_text("utf-8", errors="replace") if file.is_file() else ""
+        text = user_files.read_for_search(file)
         names = {name for name, _ in env_files.locate_dotenv_entries(text)}
         in_image = images.read_stage(self._project, self._name).variables
         rivals = [

@@ -19,6 +19,7 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from azure_swarm import user_files
 lazy from azure_swarm import hints, plugins
 
 _FOLDER = pathlib.Path(__file__).resolve().parent
@@ -188,8 +189,7 @@ def prepare(
     put_first(variables, used["toolchain"])
 
     # A language host that we built uses the first Python on PATH.
-    file = project / "Pulumi.yaml"
-    named = _VIRTUALENV.search(os.fsdecode(file.read_bytes()) if file.exists() else "")
+    named = _VIRTUALENV.search(user_files.read_for_search(project / "Pulumi.yaml"))
     virtualenv = os.path.normpath(project / (named[1].strip() if named else ".venv"))
     if named or os.path.isdir(virtualenv):
         variables["VIRTUAL_ENV"] = virtualenv

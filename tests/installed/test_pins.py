@@ -58,6 +58,14 @@ def repository(tmp_path):
     return Repository(tmp_path)
 
 
+def test_a_pin_in_utf_16_is_followed(repository):
+    repository.pin("first")
+    file = repository.deploy / "requirements.txt"
+    file.write_text(file.read_text(), "utf-16", newline="\r\n")
+
+    assert repository.run("status").stdout == "first status\n"
+
+
 def test_the_pinned_version_is_installed_once_and_follows_the_pin(repository):
     repository.pin("first")
     (repository.folder / "json.py").write_text("raise SystemExit('of the application')")

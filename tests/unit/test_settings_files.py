@@ -168,7 +168,7 @@ def test_a_file_is_refused_in_one_sentence(text, sentence, tmp_path):
             "2: not YAML: the line is indented with a tab; use spaces.",
         ),
         ("config: [\n", "2: not YAML: did not find expected node content."),
-        ("config: \xff\n", "1: the file must be UTF-8 text."),
+        ("config: \xff\n", "1: the file must be UTF-8 text; save it in that encoding."),
         (
             "config:\n  azure-swarm:tags: &a [*a]\n",
             "2: the anchor 'a' contains itself.",

@@ -8,7 +8,7 @@ import pathlib
 import re
 import sys
 
-from azure_swarm import compose, operate
+from azure_swarm import compose, operate, user_files
 from azure_swarm.compose import documents, env_editing, env_sources
 from azure_swarm.operate import (
     env_settings,
@@ -257,7 +257,7 @@ def _read_value(name: str) -> str:
     if sys.stdin.isatty():
         return getpass.getpass(f"Value of {name}: ")
     try:
-        text = sys.stdin.buffer.read().decode("utf-8-sig")
+        text = user_files.decode(sys.stdin.buffer.read())
     except UnicodeDecodeError:
         text = "\0"
     if not text or "\0" in text:

@@ -5,7 +5,7 @@ import dataclasses
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from azure_swarm import operate, ssh
+from azure_swarm import operate, ssh, user_files
 from azure_swarm.operate import settings_files, stacks
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
@@ -52,7 +52,7 @@ def _may_have_operators(stack: Stack) -> bool:
     file = stack.project.find_settings_file(stack.name)
     if not file.exists() or not settings_files.runs_our_program(stack.project.folder):
         return True
-    return b"operators:" in file.read_bytes()
+    return "operators:" in user_files.read_for_search(file)
 
 
 def _find_public_access(stack: Stack) -> ssh.SshAccess[str] | None:

@@ -13,8 +13,8 @@ from azure_swarm.operate.releases import promotion
 from azure_swarm.operate.stack import backends, passphrase, pulumi_cli, state
 
 STACKS = ("prod", "test")
-_SALT = re.compile(rb"^encryptionsalt:", re.MULTILINE)
-_OTHER_PROVIDER = re.compile(rb"^secretsprovider: (?!passphrase)", re.MULTILINE)
+_SALT = re.compile(r"^encryptionsalt:", re.MULTILINE)
+_OTHER_PROVIDER = re.compile(r"^secretsprovider: (?!passphrase)", re.MULTILINE)
 _MOVABLE = ("azblob://", "file://", "gs://", "s3://")
 
 
@@ -45,13 +45,14 @@ def require_usable(project: projects.Project, exports: dict[str, Any]) -> None:
 
     for stack in STACKS:
         file = project.find_settings_file(stack)
-        if _OTHER_PROVIDER.search(file.read_bytes()):
+        text = user_files.decode(file.read_bytes(), "replace")
+        if _OTHER_PROVIDER.search(text):
             raise operate.ToolError(
                 f"{file.name}: secretsprovider must be passphrase for the workflow. Run "
                 f"'azure-swarm pulumi stack change-secrets-provider passphrase -s {stack} "
                 "--cloud azure'."
             )
-        was_created = stack not in exports and _SALT.search(file.read_bytes())
+        was_created = stack not in exports and _SALT.search(text)
         is_empty = not state.count_deployed(exports.get(stack))
         if was_created or (is_empty and access.check_deployed(project, stack)):
             evidence = file.name if was_created else "Its resource group on Azure"

@@ -5,13 +5,13 @@ import os
 import re
 import sys
 
-from azure_swarm import operate
+from azure_swarm import operate, user_files
 from azure_swarm.operate import terminal
 from azure_swarm.operate.stack import backends, passphrase, pulumi_cli, state
 from azure_swarm.operate.stacks import Stack
 
 # Pulumi adds one of these keys to the stack's file when it creates the stack.
-_CREATED = re.compile(rb"\b(encryptionsalt|encryptedkey):")
+_CREATED = re.compile(r"\b(encryptionsalt|encryptedkey):")
 
 
 def prepare_stack(stack: Stack) -> int:
@@ -56,7 +56,7 @@ def record_backend(stack: Stack) -> None:
 def was_created(stack: Stack) -> bool:
     """True if the stack's settings file shows that Pulumi has created the stack before."""
     file = stack.project.find_settings_file(stack.name)
-    return file.exists() and _CREATED.search(file.read_bytes()) is not None
+    return _CREATED.search(user_files.read_for_search(file)) is not None
 
 
 def make_init_command(stack: Stack) -> str:

@@ -51,13 +51,12 @@ def write(project: projects.Project, url: str) -> None:
     if _read_recorded(project) == url:
         return
 
-    def add_backend(content: bytes) -> bytes:
-        encoding = json.detect_encoding(content)
-        document = yaml_edits.Document(content.decode(encoding))
+    def add_backend(text: str) -> str:
+        document = yaml_edits.Document(text)
         values = {**document.values, ("backend", "url"): json.dumps(url)}
-        return document.replace(values).encode(encoding)
+        return document.replace(values)
 
-    user_files.edit(project.folder / projects.FILE, add_backend)
+    user_files.edit_text(project.folder / projects.FILE, add_backend)
     terminal.log(
         f"{projects.FILE} now names the backend {url} for all stacks on Azure. "
         "Commit the file, so that every clone finds the state."

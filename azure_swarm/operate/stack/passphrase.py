@@ -12,7 +12,7 @@ import pathlib
 import re
 import sys
 
-from azure_swarm import operate, pulumi_secrets
+from azure_swarm import operate, pulumi_secrets, user_files
 from azure_swarm.operate import programs, terminal
 
 VARIABLE = "PULUMI_CONFIG_PASSPHRASE"
@@ -127,6 +127,6 @@ def _prompt(stack: str, variable: str) -> bool:
 
 def ask_if_used(stack: str, settings: pathlib.Path) -> None:
     """If the settings file uses a passphrase, prompt for it, or check the key vault's secret."""
-    if settings.exists() and b"\nencryptionsalt:" in b"\n" + settings.read_bytes():
+    if "\nencryptionsalt:" in "\n" + user_files.read_for_search(settings):
         ask(stack)
         warn_of_wrong_vault(stack, settings)

@@ -175,7 +175,7 @@ def test_our_own_files_are_refused(read, path):
         ("a: b\nc: SECRET: d", "one YAML document; got a syntax error in line 2"),
         ("ntp: {}\n---\nntp: {}", "one YAML document; got a syntax error in line 2"),
         ("timezone: !!int SECRET", "the file must be YAML in UTF-8"),
-        (b"timezone: SECRET \xfc", "the file must be YAML in UTF-8"),
+        (b"timezone: SECRET \xfc", "the file must be UTF-8 text; save"),
         ("SECRET", "the top level must be a map; got a string"),
         ("runcmd: [a]\nruncmd: [b]", "runcmd must appear once; got it again in line 2"),
         ("write-files: []", "a cloud-init key, such as write_files; got 'write-files'"),

@@ -24,6 +24,7 @@ _QUOTE = "U+201C (left double quotation mark)"
 _STAYS = "which is kept as part of the value. If it was pasted by mistake, type the value again."
 _LITERAL = "since docker stack deploy takes each line literally."
 _NAME = "the line must be NAME=value; got"
+_NOT_UTF_8 = "the file must be UTF-8 text; save it in that encoding."
 _STACK = compose.Dialect.STACK
 _SPEC = compose.Dialect.SPEC
 
@@ -61,8 +62,21 @@ def test_another_encoding_is_refused_with_the_line(tmp_path):
     of_yaml = _read(tmp_path, _YAML.encode("cp1252"))
     of_env = _read_env_file(tmp_path, _ENV.encode("cp1252"), _SPEC)
 
-    assert of_yaml == "c.yaml:5: the file must be UTF-8 text."
-    assert of_env == "a.env:2: the file must be UTF-8 text."
+    assert of_yaml == f"c.yaml:5: {_NOT_UTF_8}"
+    assert of_env == f"a.env:2: {_NOT_UTF_8}"
+
+
+def test_a_damaged_file_in_utf_16_is_refused_with_the_line(tmp_path):
+    data = _ENV.encode("utf-16") + b"C=10\n"
+
+    assert _read_env_file(tmp_path, data, _SPEC) == f"a.env:4: {_NOT_UTF_8}"
+
+
+@pytest.mark.parametrize("data", [b"A\0", b"\0A=12\n", b"A\0=12\n"])
+def test_a_null_byte_is_not_taken_for_utf_16(tmp_path, data):
+    message = _read_env_file(tmp_path, data, _SPEC)
+
+    assert message == f"a.env:1: {_NAME} U+0000 (control character) in the name."
 
 
 @pytest.mark.parametrize(

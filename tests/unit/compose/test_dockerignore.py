@@ -8,6 +8,7 @@ import pytest
 from azure_swarm import compose, testing
 from azure_swarm.components import cluster, options
 from azure_swarm.compose import __main__ as command_line
+from azure_swarm.compose import dockerignore
 
 _SECRET = "secrets: {key: {file: '%s'}}\n"
 _WEB = "services: {web: {build: .}}\n"
@@ -49,6 +50,15 @@ def test_a_private_file_is_named_until_its_line_is_added(tmp_path, text, name, l
 
     assert before == [(line, ".dockerignore")]
     assert list_advice(tmp_path) == []
+
+
+def test_a_file_in_utf_16_is_refused_because_docker_would_exclude_nothing(tmp_path):
+    (tmp_path / ".dockerignore").write_text(".env\n", "utf-16")
+
+    with pytest.raises(
+        compose.FileError, match=r"dockerignore: the file must be UTF-8"
+    ):
+        dockerignore.Ignored(tmp_path / ".dockerignore")
 
 
 def test_files_outside_the_context_and_examples_are_not_named(tmp_path):

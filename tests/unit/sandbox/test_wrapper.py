@@ -297,6 +297,44 @@ def test_settings_in_another_encoding_do_not_concern_other_stacks(wrapper, tmp_p
     assert (tmp_path / "checkout/Pulumi.test.yaml").read_bytes() == text + b"# new\n"
 
 
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_settings_from_windows_keep_their_encoding(wrapper, tmp_path, encoding):
+    (tmp_path / "checkout/Pulumi.yaml").write_text("name: notes\n", encoding)
+    settings = tmp_path / "checkout/Pulumi.dev.yaml"
+    settings.write_text("encryptionsalt: azure\nconfig: {a: für}\n", encoding)
+    write_pulumi("sed -i s/für/b/ Pulumi.dev.yaml", tmp_path)
+
+    assert wrapper.main() == 0
+
+    project = yaml.safe_load((tmp_path / "home/project/Pulumi.yaml").read_bytes())
+    assert project["name"] == "notes"
+    assert "azure" not in (tmp_path / "home/project/Pulumi.dev.yaml").read_text()
+    expected = "encryptionsalt: azure\nconfig: {a: b}\n"
+    assert settings.read_bytes() == expected.encode(encoding)
+
+
+def test_damaged_settings_in_utf_16_are_named(wrapper, tmp_path):
+    text = "config: {}\n".encode("utf-16") + b"\n"
+    (tmp_path / "checkout/Pulumi.dev.yaml").write_bytes(text)
+
+    with pytest.raises(SystemExit, match=r"Pulumi\.dev\.yaml must be UTF-8 text; save"):
+        wrapper.main()
+
+
+def test_a_mirror_that_holds_utf_16_is_repaired_and_keeps_its_salt(wrapper, tmp_path):
+    text = "config: {a: b}\n".encode("utf-16")
+    for folder in ("checkout", "home/project", "home/settings"):
+        (tmp_path / folder).mkdir(exist_ok=True)
+        (tmp_path / folder / "Pulumi.dev.yaml").write_bytes(text)
+    copy = tmp_path / "home/project/Pulumi.dev.yaml"
+    copy.write_bytes(text + b"\nencryptionsalt: own\n")
+    write_pulumi("true", tmp_path)
+
+    assert wrapper.main() == 0
+    assert copy.read_text() == "config: {a: b}\nencryptionsalt: own\n"
+    assert (tmp_path / "checkout/Pulumi.dev.yaml").read_bytes() == text
+
+
 def test_changed_settings_keep_their_place_and_mode(wrapper, tmp_path):
     shared = tmp_path / "shared.yaml"
     shared.write_text("config: {}\n")

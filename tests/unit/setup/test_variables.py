@@ -32,9 +32,11 @@ def user(tmp_path):
         ("\n  # virtualenv: old\n  options: {virtualenv: .venv}", "deploy/.venv"),
     ],
 )
-def test_the_projects_python_comes_first(user, tmp_path, runtime, folder):
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
+def test_the_projects_python_comes_first(user, tmp_path, runtime, folder, encoding):
     (tmp_path / "deploy").mkdir()
-    (tmp_path / "deploy/Pulumi.yaml").write_text(f"name: a\nruntime: {runtime}\n")
+    text = f"name: a\nruntime: {runtime}\n"
+    (tmp_path / "deploy/Pulumi.yaml").write_text(text, encoding)
 
     variables = setup.make_environment(user, tmp_path / "deploy")
 

@@ -224,6 +224,15 @@ def test_a_set_value_arrives_exactly_also_in_later_entries(run, stack, value):
     assert load_web(stack)["environment"] == expected
 
 
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_value_may_come_from_a_file_of_windows(run, stack, encoding):
+    run("import")
+
+    run("set", "A", stdin="größe\r\n".encode(encoding))
+
+    assert load_web(stack)["environment"]["A"] == "größe"
+
+
 def test_a_literal_file_gets_no_quotes(run, stack):
     run("import")
 
@@ -253,6 +262,7 @@ def test_set_does_not_hide_a_file_that_was_never_imported(run):
         (["set", "NEW"], "with --file: .env, raw.env, web.env"),
         (["set", "A"], "got nothing"),
         (["set", "A", "", b"MARKER\xff"], "got binary data"),
+        (["set", "A", "", b"\0MARKER\n"], "got binary data"),
         (["set", "A", "", b"MARKER" * 10_000], "at most 45000 bytes"),
         (["set", "RAW", "", b"MARKER\nb"], "reads this file literally"),
         (["remove", "B", "web.env"], "has no entry B"),

@@ -155,3 +155,16 @@ def test_no_stack_is_created_without_consent_or_twice(
         runs.prepare_stack(stack)
 
     assert stack.pulumi.commands == []
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_stack_file_from_windows_prevents_a_second_state(file, monkeypatch, encoding):
+    answer(monkeypatch, "--yes")
+    stack = make_stack(file, salt=SALT)
+    settings = file.with_name("Pulumi.dev.yaml")
+    settings.write_text(settings.read_text(), encoding, newline="\r\n")
+
+    with pytest.raises(operate.ToolError, match="pulumi stack init"):
+        runs.prepare_stack(stack)
+
+    assert stack.pulumi.commands == []
