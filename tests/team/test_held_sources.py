@@ -543,7 +543,7 @@ def test_no_rollback_is_suggested_if_it_would_change_nothing(fast_lab):
 @pytest.mark.long
 def test_a_colleague_on_0_3_0_shares_the_holds(lab, tmp_path_factory):
     old = released_version.ReleasedVersion("b2562df", tmp_path_factory.mktemp("old"))
-    ada = recorded_team.restore("b2562df", lab)
+    ada = recorded_team.restore("b2562df/team", lab)
     migrations = one_source.watch_migrations(lab)
     ada.must("rollback -s prod --yes")
     ada.must("up -s test --yes")

@@ -1,5 +1,5 @@
 # Files with what the documents of a release called ignored, closed or not read. `# hosts:` names their engine.
-# After a change of `cases`: .venv/bin/python -m tests.upgrade.record --compose COMMIT, for each release.
+# After a change of `cases`: .venv/bin/python -m tests.upgrade.record COMMIT compose, for each release.
 cases:
   dotenv:
     .env: |

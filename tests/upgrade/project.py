@@ -129,6 +129,29 @@ class Project:
             }
         return ids
 
+    def list_nodes(self) -> dict[str, str]:
+        """Return the swarm's node of each host."""
+        return {name: host.node_id for name, host in self.machines.all.items()}
+
+    def write_rows(self) -> None:
+        """Let each running task write a row to its volumes."""
+
+        async def write() -> None:
+            self.machines.volumes.prepare(self.machines.swarm)
+            self.machines.volumes.follow(self.machines.swarm)
+            self.machines.volumes.write_rows()
+
+        self._world.run(write())
+
+    def read_rows(self) -> dict[str, list[int]]:
+        """Return the rows that the running tasks see in each named volume."""
+        return {
+            mount.source: list(mount.folder.rows)
+            for _, container in self.machines.volumes.list_running()
+            for mount in container.mounts
+            if mount.volume and not mount.is_anonymous
+        }
+
     def preview(self, *flags: str) -> Result:
         """Preview an update."""
         return self._deploy("preview", *flags)
@@ -220,6 +243,22 @@ class Result:
             for step in self.steps
             if step["op"] not in ("same", "read", "refresh")
         ]
+
+
+@contextlib.contextmanager
+def open_empty(environment: str, folder: pathlib.Path) -> Iterator[Project]:
+    """Open this checkout's program with the settings and applications of a recorded
+    environment, before the first `up`.
+    """
+    release, stack = releases.split_name(environment)
+    files = folder / "files"
+    program = folder / "program"
+    releases.unpack_files(release, files)
+    lay_out(program, files, stack)
+    (program / f"Pulumi.{stack}.yaml").write_text(releases.read(environment).settings)
+    with Project(program, stack).open() as opened:
+        opened.add_source(release)
+        yield opened
 
 
 def lay_out(folder: pathlib.Path, files: pathlib.Path, stack: str) -> None:

@@ -12,10 +12,10 @@ import pytest
 FOLDER = pathlib.Path(__file__).parent / "releases"
 LATEST = "b4495a7"
 """The newest release, which CI also upgrades on real hosts."""
-IN_CI = ("edb76f0", LATEST)
+IN_CI = (LATEST,)
 """Most tests of the other releases have the mark `long`."""
-BY_FORMAT = ("3997c0c", LATEST)
-"""The last release of each storage format of the release history. CI updates a stack of each."""
+BY_FORMAT = ("6c9ab74", "f74b921", "3997c0c", LATEST)
+"""The last release of each stored format. CI updates a stack of each."""
 # No scanner shall take the keys, which were made for the tests alone, for somebody's.
 _MARKS = (("PRIVATE KEY-----", "THROW-AWAY KEY-----"),)
 
@@ -38,6 +38,25 @@ class Environment:
         """The resources in the state."""
         resources: list[dict[str, Any]] = self.state["deployment"]["resources"]
         return resources
+
+    @property
+    def volumes(self) -> set[str]:
+        """The named volumes that the services mount."""
+        tasks = [service["Spec"]["TaskTemplate"] for service in self.swarm["services"]]
+        return {
+            mount["Source"]
+            for task in tasks
+            for mount in task["ContainerSpec"].get("Mounts", [])
+            if mount["Type"] == "volume"
+        }
+
+    @property
+    def secrets(self) -> dict[str, str]:
+        """The content of the swarm's secrets by name, in base64."""
+        return {
+            secret["Spec"]["Name"]: self.swarm["data"][secret["ID"]]
+            for secret in self.swarm["secrets"]
+        }
 
     @property
     def outputs(self) -> Any:
@@ -66,6 +85,16 @@ def list_environments() -> list[str]:
     """List the environments as RELEASE/STACK."""
     files = sorted(FOLDER.glob("*/*.json.xz"))
     return [f"{file.parent.name}/{file.name.partition('.')[0]}" for file in files]
+
+
+def split_name(name: str) -> tuple[str, str]:
+    """Return the release that created an environment, and its stack.
+
+    RELEASE/STACK-from-FIRST is a stack of the release FIRST that RELEASE has upgraded.
+    """
+    release, _, file = name.partition("/")
+    stack, _, first = file.partition("-from-")
+    return first or release, stack
 
 
 def read(name: str) -> Environment:

@@ -1,10 +1,12 @@
-"""Records and restores a team's project with its history: `python -m tests.upgrade.team FOLDER`.
+"""Records and restores a team's project with its history: `python -m tests.upgrade.team FOLDER NAME`.
 
 The stack test has released v1 to v4, and is rolled back to v3. The stack prod got v1 and v2
 by promotion. Each stack stores its own env files, and has rows in two image volumes.
 
 Since 0.4.0, `web` has five replicas, a published port and a health check, whose interval v4
 has changed in test. `worker` has neither a health check nor its own `monitor`.
+
+The history `team` has the defaults that `init` writes, and `team-defaults-2` has version 2.
 """
 
 import json
@@ -19,7 +21,7 @@ from tests.team import checkouts
 from tests.team.lab import FAST, WEB, Lab, Machines
 from tests.upgrade import releases, swarm_file
 
-ARCHIVE = "team.tar.xz"
+_SETTINGS = {"team": {}, "team-defaults-2": {"defaultsVersion": 2}}
 STACKS = ("test", "prod")
 _DATABASE = "example.org/store:1"
 _SERVICES = {
@@ -48,13 +50,13 @@ _MEMORY = "memory.json"
 _REPOSITORY = "notes.bundle"
 
 
-def record(folder):
+def record(folder, name):
     """Play the history with this checkout's program, and write the archive into a folder."""
     with (
         tempfile.TemporaryDirectory() as temporary,
         Lab(pathlib.Path(temporary)) as lab,
     ):
-        ada = _play_history(lab)
+        ada = _play_history(lab, _SETTINGS[name])
         ada.git("bundle", "create", str(lab.folder / _REPOSITORY), "HEAD", "main")
         (lab.folder / _MEMORY).write_text(json.dumps(_dump_memory(lab), indent=1))
         # Pulumi's copies of earlier states would only take space.
@@ -64,13 +66,20 @@ def record(folder):
             "--exclude=*.checkpoint.json",
         ]
         files = [_MEMORY, _REPOSITORY, "state", "azure/resources.json"]
-        command = ["tar", "-cJf", folder / ARCHIVE, "-C", lab.folder, *omitted, *files]
+        archive = folder / f"{name}.tar.xz"
+        command = ["tar", "-cJf", archive, "-C", lab.folder, *omitted, *files]
         subprocess.run(command, check=True)
 
 
-def restore(release, lab):
-    """Put a release's history into a new lab, and return a clone without the env files."""
-    archive = releases.FOLDER / release / ARCHIVE
+def list_histories():
+    """List the recorded histories as RELEASE/NAME."""
+    files = sorted(releases.FOLDER.glob("*/team*.tar.xz"))
+    return [f"{file.parent.name}/{file.name.partition('.')[0]}" for file in files]
+
+
+def restore(history, lab):
+    """Put a recorded history into a new lab, and return a clone without the env files."""
+    archive = releases.FOLDER / f"{history}.tar.xz"
     subprocess.run(
         ["tar", "--no-same-owner", "-xf", archive, "-C", lab.folder], check=True
     )
@@ -83,10 +92,12 @@ def restore(release, lab):
     return bob
 
 
-def _play_history(lab):
+def _play_history(lab, settings):
     lab.image_volumes[_DATABASE] = ["/data"]
     ada = lab.start(_SERVICES, _FILES, stacks=STACKS)
     for stack in STACKS:
+        if settings:
+            ada.set(stack, **settings)
         ada.write(".env", f"TOKEN=of-{stack}\n")
         ada.write("web.env", f"NAME={stack}\n")
         ada.must(f"env import -s {stack}")
@@ -140,4 +151,4 @@ def _load_memory(lab, memory):
 
 
 if __name__ == "__main__":
-    record(pathlib.Path(sys.argv[1]).absolute())
+    record(pathlib.Path(sys.argv[1]).absolute(), sys.argv[2])

@@ -7,30 +7,37 @@ import pytest
 
 from tests.upgrade import losses, project, releases
 
-
-def list_environments(stacks=(), *, in_ci, of_releases=releases.IN_CI):
-    """List the environments of all releases with these stacks, by default with any stack.
-
-    All cases are long, except for the stacks `in_ci` of the releases `of_releases`.
-    """
-    listed = []
-    for name in releases.list_environments():
-        release, _, stack = name.partition("/")
-        is_in_ci = release in of_releases and stack in in_ci
-        if not stacks or stack in stacks:
-            listed.append(
-                pytest.param(name, marks=() if is_in_ci else pytest.mark.long)
-            )
-    return listed
+MACHINE = "azure-native:compute:VirtualMachine"
+LATEST = releases.LATEST
 
 
-ENVIRONMENTS = list_environments(in_ci=("prod", "private", "bastion", "existing-hosts"))
-# An update takes longer than a preview. Together, these have most kinds of resources.
-UPDATED = list_environments(
-    ("dev", "private"), in_ci=("dev",), of_releases=releases.BY_FORMAT
+def list_environments(stacks=(), *, in_ci):
+    """List the environments with these stacks, by default all. All but `in_ci` are long."""
+    names = releases.list_environments()
+    assert set(in_ci) <= set(names)
+    return [
+        pytest.param(name, marks=() if name in in_ci else pytest.mark.long)
+        for name in names
+        if not stacks or releases.split_name(name)[1] in stacks
+    ]
+
+
+PREVIEWED = list_environments(
+    in_ci=[
+        f"{LATEST}/{stack}"
+        for stack in ("prod", "private", "bastion", "existing-hosts")
+    ]
 )
+UPDATED = list_environments(
+    in_ci=[
+        *(f"{release}/dev" for release in releases.BY_FORMAT),
+        "b4495a7/prod-from-6c9ab74",
+    ]
+)
+# Together, these have most kinds of resources.
+REFRESHED = list_environments(("dev", "private"), in_ci=[f"{LATEST}/dev"])
 # Other tests create environments with the repository's own settings.
-CREATED = list_environments(("bastion", "private", "uat"), in_ci=("uat",))
+CREATED = list_environments(("bastion", "private", "uat"), in_ci=[f"{LATEST}/uat"])
 
 
 @pytest.fixture
@@ -40,16 +47,9 @@ def recorded(environment):
 
 
 @pytest.fixture
-def empty(environment, recorded, tmp_path):
+def empty(environment, tmp_path):
     """Today's program with the settings and applications of a release, before the first `up`."""
-    release, _, stack = environment.partition("/")
-    files = tmp_path / "files"
-    program = tmp_path / "program"
-    releases.unpack_files(release, files)
-    project.lay_out(program, files, stack)
-    (program / f"Pulumi.{stack}.yaml").write_text(recorded.settings)
-    with project.Project(program, stack).open() as opened:
-        opened.add_source(release)
+    with project.open_empty(environment, tmp_path) as opened:
         yield opened
 
 
@@ -66,32 +66,59 @@ def refuse(environment, lost):
         pytest.fail(losses.explain(environment, unstated), pytrace=False)
 
 
-@pytest.mark.parametrize("environment", ENVIRONMENTS)
+def list_replaced_hosts(result):
+    """List the VMs that a run creates or deletes, except the jump host."""
+    return [
+        step["urn"]
+        for step in result.steps
+        if step["type"] == MACHINE
+        and step["op"] not in ("same", "update")
+        and "jump" not in step["urn"].rpartition("::")[2]
+    ]
+
+
+@pytest.mark.parametrize("environment", PREVIEWED)
 def test_a_preview_takes_nothing_away(environment, recorded, deployed):
     preview = deployed.preview()
 
     refuse(environment, losses.list_losses(preview.steps, recorded.resources))
     assert not preview.error, preview.error
+    assert list_replaced_hosts(preview) == []
 
 
 @pytest.mark.parametrize("environment", UPDATED)
-def test_an_update_restarts_nothing_and_leaves_nothing_to_do(
-    environment, recorded, deployed
-):
-    before = deployed.list_tasks()
+def test_an_update_keeps_data_hosts_and_tasks(environment, recorded, deployed):
+    """No entry of reasons.yaml excuses a lost row, a changed secret or a replaced host."""
+    deployed.write_rows()
+    rows = deployed.read_rows()
+    assert {volume for volume in rows if rows[volume]} == recorded.volumes
+    nodes = deployed.list_nodes()
+    tasks = deployed.list_tasks()
 
     update = deployed.up()
 
     assert not update.error, update.error
-    refuse(environment, losses.compare_tasks(before, deployed.list_tasks()))
-    assert deployed.preview().changes == []
-    refuse(
-        environment,
-        losses.list_losses(deployed.preview("--refresh").steps, recorded.resources),
-    )
-    refuse(
-        environment, losses.compare_outputs(recorded.outputs, deployed.save().outputs)
-    )
+    upgraded = deployed.save()
+    now = deployed.read_rows()
+    assert {volume: now[volume][: len(rows[volume])] for volume in rows} == rows
+    assert recorded.secrets.items() <= upgraded.secrets.items()
+    assert list_replaced_hosts(update) == []
+    assert deployed.list_nodes() == nodes
+    refuse(environment, losses.list_losses(update.steps, recorded.resources))
+    refuse(environment, losses.compare_tasks(tasks, deployed.list_tasks()))
+    refuse(environment, losses.compare_outputs(recorded.outputs, upgraded.outputs))
+    again = deployed.preview()
+    assert (again.error, again.changes) == ("", [])
+
+
+@pytest.mark.parametrize("environment", REFRESHED)
+def test_a_refresh_after_the_update_takes_nothing_away(environment, recorded, deployed):
+    update = deployed.up()
+
+    preview = deployed.preview("--refresh")
+
+    assert update.error + preview.error == ""
+    refuse(environment, losses.list_losses(preview.steps, recorded.resources))
 
 
 @pytest.mark.parametrize("environment", CREATED)

@@ -120,7 +120,7 @@ def test_our_cases_are_recorded(release):
     recorded = {path: text for path, text in files.items() if path.startswith("own/")}
 
     assert recorded == compose_cases.list_own_files(), (
-        f"Run: .venv/bin/python -m tests.upgrade.record --compose {release}"
+        f"Run: .venv/bin/python -m tests.upgrade.record {release} compose"
     )
 
 

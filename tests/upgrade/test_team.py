@@ -13,16 +13,20 @@ from tests.team.lab import Lab
 from tests.upgrade import releases, team
 
 VOLUMES = {"notes_db": "notes_db.data", "notes_files": "notes_files.uploads"}
-WITH_VERSION_2 = "edb76f0"
 SECOND = 10**9
+WITH_VERSION_2 = [
+    pytest.param("edb76f0/team", marks=pytest.mark.long),
+    "b4495a7/team-defaults-2",
+]
 
 
-def list_cases(in_ci):
-    """List the releases that have a recorded history. All but `in_ci` are long."""
+def list_cases(*in_ci):
+    """List the recorded histories. All but `in_ci` are long."""
+    names = team.list_histories()
+    assert set(in_ci) <= set(names)
     return [
-        case
-        for case in releases.list_cases(in_ci)
-        if (releases.FOLDER / case.values[0] / team.ARCHIVE).exists()
+        pytest.param(name, marks=() if name in in_ci else pytest.mark.long)
+        for name in names
     ]
 
 
@@ -32,7 +36,7 @@ def lab(tmp_path):
         yield opened
 
 
-@pytest.fixture(params=list_cases(releases.IN_CI))
+@pytest.fixture(params=list_cases(f"{releases.LATEST}/team"))
 def bob(request, lab):
     """A new clone at v4, which runs today's program."""
     return team.restore(request.param, lab)
@@ -63,8 +67,22 @@ def read_web(lab, stack):
     return Service(lab.specs(stack)["notes_web"])
 
 
-def test_the_latest_release_has_a_recorded_history():
-    assert (releases.FOLDER / releases.LATEST / team.ARCHIVE).exists()
+def list_nodes(lab, stack):
+    return {name: host.node_id for name, host in lab.machines[stack].all.items()}
+
+
+def read_rows(lab, stack):
+    """Return the rows on the data disk by service."""
+    volumes = lab.machines[stack].volumes
+    rows = {service: volumes.read_disk(name) for service, name in VOLUMES.items()}
+    assert all(rows.values())
+    return rows
+
+
+def keeps_rows(lab, stack, rows):
+    """True if each service's running task sees its earlier rows."""
+    volumes = lab.machines[stack].volumes
+    return rows == {name: volumes.read(name)[: len(rows[name])] for name in rows}
 
 
 @pytest.mark.parametrize(
@@ -76,19 +94,21 @@ def test_plain_pulumi_restarts_nothing_and_keeps_the_history(
     lab, bob, stack, version, numbers
 ):
     tasks = list_tasks(lab, stack)
+    nodes = list_nodes(lab, stack)
+    rows = read_rows(lab, stack)
 
     assert bob.pulumi(f"up -s {stack} --yes --skip-preview").code == 0
 
     assert list_tasks(lab, stack) == tasks
+    assert list_nodes(lab, stack) == nodes
+    assert keeps_rows(lab, stack, rows)
     assert lab.running(stack)["web"] == version
     assert notes.list_numbers(bob, stack) == numbers
     assert get_variables(lab, stack) == [f"NAME={stack}", f"TOKEN=of-{stack}"]
 
 
-@pytest.mark.parametrize("bob", list_cases([releases.LATEST]), indirect=True)
 def test_the_next_release_reaches_prod_with_its_data_and_can_be_rolled_back(lab, bob):
-    volumes = lab.machines["prod"].volumes
-    rows = {service: volumes.read_disk(name) for service, name in VOLUMES.items()}
+    rows = read_rows(lab, "prod")
     bob.write("files/version", "v2")
 
     bob.release("v5", "test")
@@ -97,20 +117,19 @@ def test_the_next_release_reaches_prod_with_its_data_and_can_be_rolled_back(lab,
     assert {"web": "v5", "migrate": "v5", "files": "v2"}.items() <= lab.running(
         "prod"
     ).items()
-    assert all(rows.values())
-    assert {
-        service: volumes.read(service)[: len(rows[service])] for service in rows
-    } == rows
+    assert keeps_rows(lab, "prod", rows)
 
     bob.must("rollback 1 -s prod --yes")
 
     assert lab.running("prod")["web"] == "v1"
 
 
-@pytest.mark.parametrize("bob", [WITH_VERSION_2], indirect=True)
+@pytest.mark.parametrize("bob", WITH_VERSION_2, indirect=True)
 def test_version_3_previews_its_restarts_and_keeps_the_promotion(lab, bob):
     tasks = list_tasks(lab, "prod")
     hostnames = {name: read_default_hostname(lab, "prod", name) for name in VOLUMES}
+    nodes = list_nodes(lab, "prod")
+    rows = read_rows(lab, "prod")
     bob.set("prod", defaultsVersion=3)
 
     result = bob.must("up -s prod", answer="yes")
@@ -128,17 +147,23 @@ def test_version_3_previews_its_restarts_and_keeps_the_promotion(lab, bob):
     # A quarter of five replicas is rounded up.
     assert (web.health_check["StartInterval"], web.update["Parallelism"]) == (SECOND, 2)
     assert (lab.running("prod")["web"], bob.builds) == ("v2", [])
+    assert list_nodes(lab, "prod") == nodes
+    assert keeps_rows(lab, "prod", rows)
     assert "No changes" in bob.must("preview -s prod").text
 
 
-@pytest.mark.parametrize("bob", [WITH_VERSION_2], indirect=True)
+@pytest.mark.parametrize("bob", WITH_VERSION_2, indirect=True)
 def test_version_3_keeps_a_rollback_and_its_health_check_until_the_fix(lab, bob):
     tasks = list_tasks(lab, "test")
+    nodes = list_nodes(lab, "test")
+    rows = read_rows(lab, "test")
     bob.set("test", defaultsVersion=3)
 
     result = bob.must("up -s test --yes")
 
     assert list_restarted(lab, "test", tasks) == list(VOLUMES)
+    assert list_nodes(lab, "test") == nodes
+    assert keeps_rows(lab, "test", rows)
     assert "restarts these services" not in " ".join(result.text.split())
     assert {"web": "v3", "worker": "v3"}.items() <= lab.running("test").items()
     assert read_web(lab, "test").health_check["Interval"] == 20 * SECOND
