@@ -102,12 +102,13 @@ class UnrecordedEntries:
     ) -> None:
         self._project = project
         self._model = model
-        self._specs = []
+        self._services = []
         self._build_arguments = []
         self._references = {}
         for kind, outputs in resources:
             if kind == _SERVICE:
-                self._specs.append(Service(outputs.get("spec", {})))
+                spec = Service(outputs.get("spec", {}))
+                self._services.append((str(outputs.get("name")), spec))
             elif kind == _BUILD:
                 build = outputs.get("build") or {}
                 self._build_arguments.append(build.get("buildArgs") or {})
@@ -136,8 +137,8 @@ class UnrecordedEntries:
         """List the unset `${NAME}` variables whose absence changes a running service or build."""
         application = self._project.stack
         running = {
-            spec.name.removeprefix(f"{application}_")
-            for spec in self._specs
+            name.removeprefix(f"{application}_")
+            for name, spec in self._services
             if spec.labels.get(names.STACK_LABEL) == application
         }
         unset = list(filter(missing.needs, missing.requested))
@@ -198,10 +199,9 @@ class UnrecordedEntries:
     def _compare(self, service: str) -> set[str]:
         """List the paths of the fields in which the update would replace a running value."""
         wanted = _flatten(_fill_secrets(self._model), service)
-        name = self._model.services[service]["Name"]
         changes = set()
-        for spec in self._specs:
-            if not (spec.is_readable and spec.name == name):
+        for name, spec in self._services:
+            if name != self._model.services[service]["Name"] or not spec.is_readable:
                 continue
             resolved = names.replace_references(spec.source, self._references)
             running = dict(comparison.flatten(resolved))

@@ -74,6 +74,13 @@ def label_backend_ports(resources: Mapping[tuple[str, str], dict[str, Any]]) -> 
                 outputs["spec"] = versions.replace_backend_ports(spec.source, ports)
 
 
+def read_ports(service: Service) -> str:
+    """Return the backend ports in Traefik's own labels, for a caller that has only the service."""
+    labels = {**service.container.get("Labels", {}), **service.labels}
+    keys = [key for key in labels if key.lower().endswith(".server.port")]
+    return " ".join(f"={labels[key]}" for key in keys)
+
+
 def probes_path(probed: Collection[str], ports: Sequence[int], path: str) -> bool:
     """True if a load balancer's probes contain a readiness path, which 0.5.0 moved to the hosts."""
     return all(f"/ready/{port}{path}" in probed for port in ports)

@@ -17,6 +17,7 @@ from azure_swarm.engine_api import (
     rollout_status,
     routing,
 )
+from azure_swarm.migrations import format_4
 from azure_swarm.operate.display import service_changes, tokens
 from azure_swarm.operate.stack import events, state
 
@@ -116,7 +117,7 @@ def _advise_overlap(spec: Mapping[str, Any]) -> str:
 def _explain_port_change(step: events.Step) -> str:
     old = Service(step.old.get("spec"))
     new = Service(step.new.get("spec"))
-    before = routing.list_numbers(old.backend_ports)
+    before = routing.list_numbers(old.backend_ports or format_4.read_ports(old))
     after = routing.list_numbers(new.backend_ports)
     is_replaced = before - after and after - before
     if not (is_replaced or routing.match_ports(old.backend_ports, new.backend_ports)):
