@@ -149,7 +149,8 @@ def _hash_requirements(
     specs = list(model.services.values())
     objects = compose_stack.index_objects(model)
     parts: dict[str, list[Any]] = collections.defaultdict(list)
-    parts["published ports"] = sorted(model.published, key=repr)
+    ports = sorted(model.published, key=repr)
+    parts["published ports"] = list(map(dataclasses.astuple, ports))
     parts["shared networks, configs or secrets"] = [
         {key: _decode_data(objects[key]) for key in objects if key in external},
         sorted(compose_stack.list_external(model) - {f"net:{sites.NETWORK}"}),
