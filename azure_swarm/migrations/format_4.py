@@ -42,7 +42,9 @@ def upgrade_record(outputs: Mapping[str, Any]) -> Mapping[str, Any]:
     """Return the decrypted outputs of a release record with the fields that today's format has."""
     if outputs.get("format") != 4 or "data" not in outputs:
         return outputs
-    data = json.loads(outputs["data"])
+    data = {"attempted": {}, "baseline": None, "files": {}} | json.loads(
+        outputs["data"]
+    )
     # 0.3.0 does not record which of the failed services had newer code.
     data.setdefault("tried_newer", data.get("failed", []))
     return {**outputs, "data": json.dumps(data)}

@@ -93,7 +93,7 @@ def decode(outputs: Mapping[str, Any]) -> record.Record:
             name: known[key] for name, key in holder["services"].items()
         }
     data["unreleased"] = {name: known[key] for name, key in data["unreleased"].items()}
-    for name, keys in data.get("attempted", {}).items():
+    for name, keys in data["attempted"].items():
         data["attempted"][name] = [known[key] for key in keys]
     for release in data["releases"]:
         release["origin"] = make(origins.Origin, release["origin"])
@@ -105,9 +105,9 @@ def decode(outputs: Mapping[str, Any]) -> record.Record:
     data["releases"] = [make(record.Release, release) for release in data["releases"]]
     if data["promotion"]:
         data["promotion"] = make_promotion(data["promotion"])
-    if data.get("baseline"):
+    if data["baseline"]:
         data["baseline"] = make(baselines.Baseline, data["baseline"])
-    for name, files in data.get("files", {}).items():
+    for name, files in data["files"].items():
         files["origin"] = make(origins.Origin, files["origin"])
         data["files"][name] = make(deployed_files.DeployedFiles, files)
     return make(record.Record, data)

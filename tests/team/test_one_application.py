@@ -8,6 +8,7 @@ from unittest import mock
 
 import pytest
 
+from azure_swarm.migrations import format_4
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.types import service
 from azure_swarm.releases import origins, record, storage, versions
@@ -355,7 +356,8 @@ def test_a_record_without_the_commits_of_applications_opens():
     del data["baseline"], data["checkouts"], data["released_alone"]
     del data["releases"][0]["applications"]
 
-    opened = storage.decode({"format": 4, "data": json.dumps(data)})
+    outputs = {"format": 4, "data": json.dumps(data)}
+    opened = storage.decode(format_4.upgrade_record(outputs))
 
     assert opened == stored
     assert opened.releases[0].get_origin("notes").commit == "abc"

@@ -145,7 +145,7 @@ def _read_known_names() -> set[str]:
     """Return the host names that already used Let's Encrypt before this update."""
     names = set()
     for state in last_update.list_states(built_in.TYPE):
-        if state.get("acmeDirectory", _LETS_ENCRYPT) == _LETS_ENCRYPT:
+        if state.get("acmeDirectory") == _LETS_ENCRYPT:
             names.update(state.get("names", ()))
     return names
 

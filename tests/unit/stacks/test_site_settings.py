@@ -98,7 +98,7 @@ def test_the_stand_in_gets_the_tag_of_the_default_version():
         (NAMES, {}, LETS_ENCRYPT, [TOO_MANY]),
         ([*NAMES[:50], "n.other.co.uk"], {}, LETS_ENCRYPT, []),
         (NAMES, {}, STAGING, []),
-        (NAMES, {"names": NAMES[:1]}, LETS_ENCRYPT, []),
+        (NAMES, {"names": NAMES[:1], "acmeDirectory": LETS_ENCRYPT}, LETS_ENCRYPT, []),
         (NAMES, {"names": NAMES, "acmeDirectory": STAGING}, LETS_ENCRYPT, [TOO_MANY]),
     ],
     ids=["new", "two domains", "another authority", "one known", "after staging"],
