@@ -30,9 +30,8 @@ reads it. A file passes through the modules in this order:
     versions         finds the keys that need a newer engine
 
 `refusals` and `differences` serve the commands `check` and `diff` of `__main__`, and
-`reference` writes the table of keys in the docs. `behavior_changes` lists what earlier releases
-have read differently. `dockerfiles`, `build_reads` and `build_outputs` describe a build.
-`debug_settings` serves the warnings of `init` and `env import`.
+`reference` writes the table of keys in the docs. `dockerfiles`, `build_reads` and `build_outputs`
+describe a build. `debug_settings` serves the warnings of `init` and `env import`.
 """
 
 from azure_swarm.compose.conversion import Build, StackSpec, convert

@@ -241,12 +241,11 @@ class _Loader:
         """Load the files that the caller has named."""
         is_spec = self._dialect is model.Dialect.SPEC
         given = self._options
-        dotenvs = [self._root / ".env"] if given.dotenv else []
         built_in = interpolation.Variables({PROJECT_NAME: self._stack})
         environment = self._given
         if given.rules.unifies_project_name:
             environment = interpolation.chain(built_in, environment)
-        environment = self._add_variables(dotenvs, environment)
+        environment = self._add_variables([self._root / ".env"], environment)
         if is_spec:
             environment = interpolation.chain(built_in, environment)
         self._options = dataclasses.replace(self._options, environment=environment)

@@ -176,8 +176,6 @@ class Options:
     profiles: frozenset[str] = frozenset()
     secrets: Mapping[str, Any] = dataclasses.field(default_factory=dict, repr=False)
     """What secrets have in place of their sources: `token`, or `shop_token` in one stack."""
-    dotenv: bool = True
-    """Whether the `.env` beside the first file is read."""
     stored: env_sources.StoredFiles = dataclasses.field(
         default_factory=env_sources.StoredFiles,
         compare=False,

@@ -25,7 +25,6 @@ from azure_swarm.components.swarm.services import (
     hostnames,
     schedules,
     update_order,
-    upgrades,
     worker_watch,
 )
 from azure_swarm.components.swarm.variables import (
@@ -265,7 +264,6 @@ def convert_project(
             expected = validators.published_port(port.published)
             checks.require(field, port.published, expected)
     order_services(name, model)
-    model.warnings.extend(upgrades.explain(project, model))
     if engine is not None:
         model.warnings.extend(model.list_too_new(engine))
     examples = {
@@ -564,7 +562,6 @@ class ComposeStack(pulumi.ComponentResource):
             self.built_images[full_name] = image
             self.built_images[self._make_name(service)] = image
         self.ports = list_ports(model)
-        readings = upgrades.count_readings(model, self.services)
         env_entries: pulumi.Output[dict[str, list[list[str]]]] = (
             pulumi.Output.from_input(missing_files.make_record(model, self.services))
         )
@@ -574,7 +571,6 @@ class ComposeStack(pulumi.ComponentResource):
         self.register_outputs(
             {
                 "services": sorted(self.services),
-                "readings": readings,
                 notes.OUTPUT: notes.make_record(self),
                 hidden_code.OUTPUT: self._guard.record,
                 hostnames.OUTPUT: fixed_names,

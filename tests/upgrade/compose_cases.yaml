@@ -1,5 +1,5 @@
 # Files with what the documents of a release called ignored, closed or not read. `# hosts:` names their engine.
-# After a change of `cases`: .venv/bin/python -m tests.upgrade.record COMMIT compose, for each release.
+# After a change of `cases`: .venv/bin/python -m tests.upgrade.record COMMIT compose, for the latest release.
 cases:
   dotenv:
     .env: |
@@ -64,7 +64,7 @@ cases:
   override:
     compose.override.yaml: "services: {api: {user: root}}"
     compose.yaml: "services: {api: {image: node}}"
-  # test_readings.py gives this to the environment existing-hosts, whose service has the same spec.
+  # test_restarts.py gives this to the environment existing-hosts, whose service has the same spec.
   page:
     .env: |
       COPIES=3
@@ -184,32 +184,6 @@ cases:
       services:
         api: {image: node, ulimits: {memlock: 9223372036854775807}}
 
-# The differences that need no entry in READINGS (azure_swarm/compose/behavior_changes.py).
-# `case` and `difference` are regular expressions. The preview must have the text in `says`.
-reasons:
-  - case: own/dotenv-and-objects|own/local-files
-    difference: ^(Network|Config|Secret)
-    says: with this version of azure-swarm
-    reason: Objects change with the services that use them, and the preview names those.
-  - case: own/profiles
-    difference: ^Service debugger $
-    reason: COMPOSE_PROFILES now activates profiles. Their services are new, and the preview lists them.
-  - case: own/data-with-start-first
-    difference: UpdateConfig.Order
-    says: "gets 'order: stop-first'"
-    reason: Two tasks would write to the same files. Every preview says so.
-  - case: own/tmpfs-on-an-old-engine
-    difference: OomScoreAdj
-    says: oom_score_adj needs Docker Engine
-    reason: This engine has dropped the field, so no task has it.
-  - case: own/largest-ulimit
-    difference: Ulimits
-    reason: Pulumi rounded the number up beyond 64 bits, which no engine accepts.
-  - case: own/ipv6
-    difference: refused
-    says: must be an IPv4 subnet
-    reason: This engine has never started a task in such a network.
-  - case: own/subnets-that-overlap
-    difference: refused
-    says: must not overlap
-    reason: A swarm has never started a task in the second network.
+# The intended differences from the latest release, as test_readings.py prints them, each with its reason.
+# Each one needs its upgrade step in CHANGELOG.md.
+differences: {}

@@ -173,7 +173,8 @@ class Project:
         log = self._folder.parent / "events"
         done = self._run(*command, f"--event-log={log}", check=False)
         assert log.exists(), done.stdout + done.stderr
-        events = [json.loads(line) for line in log.read_text().splitlines()]
+        lines = log.read_bytes().splitlines()
+        events = [json.loads(line) for line in lines]
         steps = [
             event["resourcePreEvent"]["metadata"]
             for event in events
@@ -184,7 +185,7 @@ class Project:
             said["message"] for said in diagnostics if said.get("severity") == "warning"
         ]
         error = "" if done.returncode == 0 else done.stdout + done.stderr
-        return Result(error, steps, warnings)
+        return Result(error, steps, warnings, lines)
 
     def type(self, command: str) -> None:
         """Run a command that a document or a message has."""
@@ -234,6 +235,8 @@ class Result:
     """What it did with each resource, as Pulumi's event log has it."""
     warnings: Sequence[str] = ()
     """The warnings that it has printed."""
+    log: Sequence[bytes] = dataclasses.field(default=(), repr=False)
+    """The lines of Pulumi's event log."""
 
     @property
     def changes(self) -> list[str]:
