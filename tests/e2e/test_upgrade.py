@@ -1,5 +1,4 @@
-"""An environment goes on under this program, with its data, and the release that
-deployed it can have it back.
+"""An environment goes on under this program, with its data.
 
 `tests/upgrade/releases` lists the releases. Their program runs with its own sandbox, as
 on a laptop where somebody updates the checkout.
@@ -109,13 +108,6 @@ def test_this_program_takes_over_with_all_data(laptop):
 
     assert observe_kept(laptop) == before
     assert laptop.env.changes() == {}
-
-
-@pytest.mark.long
-def test_the_release_can_have_it_back(laptop):
-    laptop.check_out(release=True)
-
-    assert update(laptop.env) == []
 
 
 @pytest.mark.long

@@ -11,6 +11,7 @@ import subprocess
 import sys
 
 import azure_swarm
+from azure_swarm.cli import main as cli
 from tests import checkout
 from tests.doubles import virtual_time
 from tests.team import checkouts
@@ -79,6 +80,8 @@ def load(file, person):
 def _run_child(file, name):
     release = pathlib.Path.cwd()
     assert pathlib.Path(azure_swarm.__file__).is_relative_to(release)
+    # Up to 0.5.0, `main` also takes the name by which it was called.
+    cli.main.__defaults__ = (cli.Caller("azure-swarm"),)
     lab = Lab(file.parent)
     lab.variables["PYTHONPATH"] = str(release)
     person = checkouts.Checkout(lab, name)

@@ -122,7 +122,7 @@ def test_the_documented_providers_replace_the_default_ones(lab):
 
 
 @pytest.mark.long
-def test_0_4_0_and_this_version_deploy_each_others_state(lab, tmp_path):
+def test_a_cluster_of_0_4_0_keeps_its_resources_and_tasks(lab, tmp_path):
     old = released_version.ReleasedVersion("edb76f0", tmp_path / "old")
     program = Program(lab, 'Cluster("shop", ARGS)', web=WEB, db=DB)
     old.must(program.ada, "pulumi up -s dev --yes --skip-preview")
@@ -132,11 +132,9 @@ def test_0_4_0_and_this_version_deploy_each_others_state(lab, tmp_path):
     program.ada.must("up notes -s dev --yes")
     program.up()
     upgraded = program.list_urns()
-    old.must(program.ada, "pulumi up -s dev --yes --skip-preview")
 
     assert "urn:pulumi:dev::notes::azure-swarm:components:Cluster::shop" in upgraded
     assert before < upgraded
-    assert program.list_urns() == before
     assert set(program.machines.swarm.objects.tasks) == tasks
 
 

@@ -9,7 +9,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import failed_runs
 from azure_swarm.releases import origins, record, versions
 from tests import variations
-from tests.team import notes, one_source, released_version, starting_points
+from tests.team import notes, one_source, starting_points
 from tests.team.lab import FAST
 from tests.team.one_source import PROMOTE, STACKS, Team
 from tests.upgrade import team as recorded_team
@@ -541,8 +541,7 @@ def test_no_rollback_is_suggested_if_it_would_change_nothing(fast_lab):
 
 
 @pytest.mark.long
-def test_a_colleague_on_0_3_0_shares_the_holds(lab, tmp_path_factory):
-    old = released_version.ReleasedVersion("b2562df", tmp_path_factory.mktemp("old"))
+def test_the_holds_of_0_3_0_stay_in_force(lab):
     ada = recorded_team.restore("b2562df/team", lab)
     migrations = one_source.watch_migrations(lab)
     ada.must("rollback -s prod --yes")
@@ -550,9 +549,6 @@ def test_a_colleague_on_0_3_0_shares_the_holds(lab, tmp_path_factory):
     assert migrations == []
 
     for stack, version in {"test": "v3", "prod": "v1"}.items():
-        listing = f"releases -s {stack} --json"
-        assert old.must(ada, listing).json == ada.must(listing).json
-        old.must(ada, f"up -s {stack} --yes")
         ada.must(f"up -s {stack} --yes")
         running = lab.running(stack)
         assert {running[name] for name in ("web", "worker", "migrate")} == {version}

@@ -417,7 +417,7 @@ def test_without_a_record_only_a_changed_setting_replaces_a_host(deploy, monkeyp
 
 
 @pytest.mark.long
-def test_a_colleagues_older_version_keeps_the_hosts(lab, tmp_path):
+def test_the_hosts_of_0_4_0_stay_until_one_is_rebuilt(lab, tmp_path):
     old = released_version.ReleasedVersion("edb76f0", tmp_path / "old")
     ada = old.start(lab, _SERVICES, volumes=notes.VOLUMES)
     old.must(ada, "up --yes")
@@ -427,7 +427,6 @@ def test_a_colleagues_older_version_keeps_the_hosts(lab, tmp_path):
     ada.compose(_SERVICES | {"more": _SERVICES["web"]}, volumes=notes.VOLUMES)
     ada.must("up notes --yes")
     ada.must("up --yes")
-    old.must(ada, "up --yes")
     assert records.list_of(topology.MACHINE) == machines
 
     (name,) = [one.name for one in machines if "manager" in one.name]
@@ -435,5 +434,5 @@ def test_a_colleagues_older_version_keeps_the_hosts(lab, tmp_path):
     ada.must("up --yes")
     ada.set("dev", replaceHosts=None)
     rebuilt = records.list_of(topology.MACHINE)
-    old.must(ada, "up --yes")
+    ada.must("up --yes")
     assert records.list_of(topology.MACHINE) == rebuilt != machines

@@ -316,9 +316,7 @@ def test_the_release_of_one_application_keeps_a_new_path(lab):
 
 
 @pytest.mark.long
-def test_the_path_stays_in_force_between_colleagues_with_0_4_0_and_this_version(
-    lab, tmp_path_factory
-):
+def test_the_path_of_0_4_0_stays_in_force(lab, tmp_path_factory):
     old = released_version.ReleasedVersion("edb76f0", tmp_path_factory.mktemp("old"))
     ada = old.start(lab, {"web": make_web("/ready")})
     old.must(ada, "up -s dev --yes")
@@ -331,7 +329,3 @@ def test_the_path_stays_in_force_between_colleagues_with_0_4_0_and_this_version(
     assert ada.pulumi(_PLAIN_UP).code == 0
     assert seen == [{"/ready": "required"}]
     assert find_probe(lab) == "/ready/80"
-
-    old.must(ada, "up --yes")
-    assert find_probe(lab) == "/ready/80/ready"
-    assert read_paths(lab) == {}

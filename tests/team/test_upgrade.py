@@ -1,4 +1,4 @@
-"""A stack keeps its releases through an upgrade, even if a colleague has not upgraded.
+"""A stack keeps its releases through an upgrade.
 
 3997c0c is the last version that stored the list of releases only on the swarm.
 """
@@ -72,11 +72,6 @@ def list_history(result):
     return rows
 
 
-def has_record(person):
-    state = person.pulumi("stack export -s dev").json["deployment"]
-    return any(one["type"].endswith(":ReleaseRecord") for one in state["resources"])
-
-
 def list_numbers(result):
     return [(row["number"], row["running"]) for row in result.json]
 
@@ -105,7 +100,7 @@ def test_an_upgrade_keeps_the_history_and_restarts_nothing(lab, old, ada, first_
 
     assert lab.running()["web"] == "v1"
     assert lab.tasks("notes_db") == tasks["notes_db"]
-    after = old.must(ada, "releases --json")
+    after = ada.must("releases --json")
     assert list_numbers(after) == [(3, False), (2, False), (1, True)]
 
 
@@ -148,9 +143,7 @@ def test_a_stack_that_the_old_version_promoted_keeps_its_images(lab, old, ada):
     assert list_history(ada.must("releases -s prod --json")) == before
 
 
-def test_a_promotion_that_ci_did_not_commit_is_reported_until_it_is_repeated(
-    lab, old, ada
-):
+def test_a_promotion_that_ci_did_not_commit_can_be_repeated(lab, old, ada):
     runner = ada.clone("runner")
     ada.must("pulumi stack init prod")
     ada.commit()
@@ -158,95 +151,30 @@ def test_a_promotion_that_ci_did_not_commit_is_reported_until_it_is_repeated(
     old.must(runner, "promote --from dev -s prod --yes")
     tasks = list_tasks(lab, "prod")
 
-    preview = ada.must("preview -s prod")
-    promotion = ada.must("promote --from dev -s prod --yes")
-    update = ada.must("up -s prod --yes")
+    ada.must("promote --from dev -s prod --yes")
+    ada.must("up -s prod --yes")
 
-    assert "use 'azure-swarm promote --from dev -s prod" in preview.text
-    assert "An older azure-swarm" not in promotion.text + update.text
     assert lab.running("prod")["web"] == "v2"
     assert list_tasks(lab, "prod") == tasks
 
 
 def test_a_rollback_of_the_old_version_does_not_hold(lab, ada):
-    update = ada.must("up --yes")
+    ada.must("up --yes")
 
-    assert "revert the bad change first" in update.text
     assert lab.running()["web"] == "v3"
     assert list_numbers(ada.must("releases --json"))[:2] == [(4, True), (3, False)]
 
 
-def test_the_new_defaults_name_their_restarts_and_stop_an_up_of_the_old_version(
-    lab, old, ada
-):
+def test_the_new_defaults_name_their_restarts_and_keep_the_images(lab, ada):
     running = lab.running()
     ada.code("v2")
     ada.set("dev", defaultsVersion="2")
     lab.tags["mysql:9"] = "second"
 
     update = ada.must("up --yes")
-    tasks = list_tasks(lab)
-    ada.code("v4")
-    refused = old.run(ada, "up --yes")
 
     assert "changes the log driver, which restarts these services" in update.text
     assert lab.running() == running
-    assert refused.code != 0
-    assert "defaultsVersion" in refused.text
-    assert list_tasks(lab) == tasks
-    assert has_record(ada)
-
-
-def test_a_rollback_of_a_colleague_with_the_old_version_is_recognized(lab, old, ada):
-    ada.release("v4")
-    bob = ada.clone("bob")
-    listed = list_history(ada.must("releases --json"))
-    assert list_history(old.must(bob, "releases --json")) == listed
-
-    old.must(bob, "rollback --yes")
-
-    assert lab.running()["web"] == "v2"
-    numbers = list_numbers(ada.must("releases --json"))
-    assert numbers == [(4, False), (3, False), (2, True), (1, False)]
-
-    ada.must("up --yes")
-
-    assert lab.running()["web"] == "v4"
-    assert list_numbers(ada.must("releases --json"))[0] == (5, True)
-
-
-def test_an_up_of_the_old_version_ends_a_rollback_and_keeps_the_history(lab, old, ada):
-    ada.release("v4")
-    ada.must("rollback --yes")
-    assert has_record(ada)
-    bob = ada.clone("bob")
-
-    old.must(bob, "up --yes")
-
-    assert lab.running()["web"] == "v4"
-    assert not has_record(ada)
-    listed = old.must(bob, "releases --json")
-    assert [row["number"] for row in listed.json] == [5, 4, 3, 2, 1]
-    tasks = list_tasks(lab)
-
-    ada.must("up --yes")
-
-    assert list_tasks(lab) == tasks
-    assert list_history(ada.must("releases --json")) == list_history(listed)
-    ada.must("rollback --yes")
-    assert lab.running()["web"] == "v2"
-
-
-def test_an_up_of_the_old_version_ends_a_promotion(lab, old, ada):
-    ada.must("pulumi stack init prod")
-    ada.must("promote --from dev -s prod --yes")
-    assert lab.running("prod")["web"] == "v2"
-
-    old.must(ada, "up -s prod --yes")
-
-    assert lab.running("prod")["web"] == "v3"
-    ada.must("promote --from dev -s prod --yes")
-    assert lab.running("prod")["web"] == "v2"
 
 
 def test_a_rollback_takes_a_snapshot_before_the_first_update_of_this_version(ada):

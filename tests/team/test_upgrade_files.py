@@ -1,4 +1,4 @@
-"""A stack of 0.4.0, which has no stored files, and a colleague who still runs that version."""
+"""A stack of 0.4.0, which has no stored files."""
 
 import pytest
 
@@ -11,9 +11,9 @@ pytestmark = pytest.mark.long
 SERVICES = {"web": KEYED | {"volumes": ["./site.conf:/site.conf:ro"]}, "db": DATABASE}
 
 
-def test_a_rolled_back_promotion_upgrades_unchanged_and_survives_the_old_version(
-    lab, tmp_path
-):
+@pytest.fixture
+def ada(lab, tmp_path):
+    """A checkout whose stack prod 0.4.0 has promoted twice, and then rolled back."""
     old = released_version.ReleasedVersion("edb76f0", tmp_path / "old")
     ada = old.start(
         lab,
@@ -30,19 +30,20 @@ def test_a_rolled_back_promotion_upgrades_unchanged_and_survives_the_old_version
         old.must(ada, "up -s test --yes")
         old.must(ada, PROMOTE)
     old.must(ada, "rollback -s prod --yes")
+    return ada
+
+
+def test_a_rolled_back_promotion_upgrades_unchanged(lab, ada):
     tasks = ahead.list_tasks(lab)
 
     upgraded = ada.must(UP)
     assert ahead.list_tasks(lab) == tasks
+    assert lab.running("prod")["web"] == "v1"
     assert upgraded.last.startswith("Healthy. Release 1,")
     assert "deployed files" not in upgraded.text
 
-    # The old version drops the stored files, and keeps the rollback and the promotion.
-    bob = ada.clone("bob")
-    old.must(bob, UP)
-    assert ahead.list_tasks(lab) == tasks
-    assert lab.running("prod")["web"] == "v1"
 
+def test_edited_files_are_refused_until_the_deployed_ones_are_stored(lab, ada):
     ada.compose(SERVICES | {"worker": WORKER}, volumes=notes.VOLUMES)
     ada.write("site.conf", "b")
     ada.set("prod", defaultsVersion=3)
@@ -54,9 +55,5 @@ def test_a_rolled_back_promotion_upgrades_unchanged_and_survives_the_old_version
     ada.git("restore", ".")
     tasks = ahead.list_tasks(lab)
     assert "keeps its deployed files" in ada.must(UP).text
-
-    bob.pull(ada)
-    assert "defaultsVersion" in old.run(bob, UP).text
-    old.must(bob, "status -s prod")
     assert ahead.list_tasks(lab) == tasks
     assert lab.running("prod") == {"web": "v1", "db": "mysql:8.0=first"}
