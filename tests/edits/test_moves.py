@@ -85,6 +85,7 @@ def test_a_refresh_without_a_connection_changes_nothing(project):
     assert project.list_objects() == objects
 
 
+@pytest.mark.long
 def test_a_new_machine_joins_in_place_of_a_lost_one(project):
     objects = project.list_objects()
     project.lose_machine("worker-1")

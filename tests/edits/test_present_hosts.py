@@ -39,6 +39,7 @@ def test_other_files_replace_no_host(stack):
     assert stack.project.list_tasks() == tasks
 
 
+@pytest.mark.long
 def test_a_preview_says_why_hosts_are_replaced(stack):
     stack.configure(workerSize="Standard_D2as_v5", dockerVersion="28.5.1")
 

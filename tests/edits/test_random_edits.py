@@ -12,26 +12,19 @@ from collections.abc import Callable, Sequence
 
 import pytest
 
+from tests import variations
 from tests.edits import checks, plans
 from tests.edits.memory_project import MemoryProject
 
 _FIRST_SEED = int(os.environ.get("EDITS_SEED", "1"))
-# Each update has one to three edits, so four seeds make about 170.
+_SEEDS = range(_FIRST_SEED, _FIRST_SEED + 4)
+# Each update has one to three edits, so four seeds make about 200.
 _UPDATES = 25
-_SHORT_UPDATES = 10
+_SHORT_UPDATES = 4
 _INTERRUPTIONS = 10
 
 Edits = Sequence[plans.Edit]
 Check = Callable[[MemoryProject, Edits], list[str]]
-
-
-def _list_seeds(count):
-    """List seeds. All but the first are long proofs."""
-    others = range(_FIRST_SEED + 1, _FIRST_SEED + count)
-    return [
-        _FIRST_SEED,
-        *(pytest.param(seed, marks=pytest.mark.long) for seed in others),
-    ]
 
 
 @pytest.fixture
@@ -42,15 +35,20 @@ def project(tmp_path):
     running.close()
 
 
-@pytest.mark.parametrize("seed", _list_seeds(4))
-def test_an_update_does_what_its_preview_names(project, seed):
+@pytest.mark.parametrize(
+    ("seed", "updates"),
+    variations.first(
+        [(_FIRST_SEED, _SHORT_UPDATES), *((seed, _UPDATES) for seed in _SEEDS)]
+    ),
+)
+def test_an_update_does_what_its_preview_names(project, seed, updates):
     pick = random.Random(seed)
 
-    for _ in range(_SHORT_UPDATES if seed == _FIRST_SEED else _UPDATES):
+    for _ in range(updates):
         _check(project, plans.choose(pick, hosts=True), _update)
 
 
-@pytest.mark.parametrize("seed", _list_seeds(2))
+@pytest.mark.parametrize("seed", _SEEDS[:2])
 @pytest.mark.long
 def test_an_update_after_an_interrupted_one_leaves_nothing_of_it(project, seed):
     pick = random.Random(seed)

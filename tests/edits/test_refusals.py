@@ -44,14 +44,16 @@ def stack(tmp_path_factory):
 
 
 def list_cases():
-    """List each refusal in an update and in a preview. CI runs only those of the location."""
+    """List each refusal in an update and in a preview. CI runs only the first update."""
     for row in _REFUSALS:
         setting = row[0]
         marks = () if setting == "location" else pytest.mark.long
         yield pytest.param(
             *row, "up --continue-on-error", id=f"{setting}-up", marks=marks
         )
-        yield pytest.param(*row, "preview", id=f"{setting}-preview", marks=marks)
+        yield pytest.param(
+            *row, "preview", id=f"{setting}-preview", marks=pytest.mark.long
+        )
 
 
 @pytest.mark.parametrize(("setting", "value", "refusal", "command"), [*list_cases()])

@@ -5,11 +5,13 @@ recorded Azure enforces it.
 import json
 import shutil
 
+import pytest
 import yaml
 
 from tests.upgrade import project
 
 
+@pytest.mark.long
 def test_the_documented_role_deploys_changes_and_destroys_dev(tmp_path):
     program = tmp_path / "program"
     settings = tmp_path / "program/Pulumi.dev.yaml"

@@ -7,6 +7,8 @@ import pytest
 from tests.edits.small_stack import SmallStack
 from tests.unit.components.test_dns import ZONE
 
+pytestmark = pytest.mark.long
+
 _COMPOSE = """
 services:
   page:
@@ -45,11 +47,7 @@ _REGISTRIES = {
 
 @pytest.fixture(
     scope="module",
-    params=[
-        pytest.param("acr", marks=pytest.mark.long),
-        "blob",
-        pytest.param("existing", marks=pytest.mark.long),
-    ],
+    params=list(_REGISTRIES),
 )
 def preview(request, tmp_path_factory):
     """Return a function that lists the changes in a preview of other settings."""
@@ -85,7 +83,6 @@ def test_another_tag_updates_only_tags(preview):
     assert others == []
 
 
-@pytest.mark.long
 def test_other_operator_networks_update_only_firewalls(preview):
     steps = preview(operatorNetworks=["198.51.100.0/24"])
 

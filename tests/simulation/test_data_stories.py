@@ -12,6 +12,7 @@ import pytest
 
 from azure_swarm.engine_api import constraints, disk
 from azure_swarm.sandbox.types import disks
+from tests import variations
 from tests.doubles import virtual_time
 from tests.simulation import scenarios
 from tests.simulation.data import environment, judge
@@ -101,7 +102,9 @@ def test_a_volume_that_loses_its_driver_opts_is_copied():
         story.up()
 
 
-@pytest.mark.parametrize("fault", [disks.Fault.NONE, disks.Fault.ZONE], ids=str)
+@pytest.mark.parametrize(
+    "fault", variations.first([disks.Fault.NONE, disks.Fault.ZONE]), ids=str
+)
 def test_a_storage_manager_that_hangs_is_replaced(fault):
     story = Story(managers=3)
 
@@ -155,8 +158,8 @@ def test_a_renamed_service_does_not_start_away_from_the_disk():
     assert "'shop_db2' leaves the files of volume 'shop_data' behind" in refusal
 
 
-@pytest.mark.parametrize("constraint", ["", TIE])
-@pytest.mark.parametrize("key", ["update_config", "rollback_config"])
+@pytest.mark.parametrize("constraint", variations.first(["", TIE]))
+@pytest.mark.parametrize("key", variations.first(["update_config", "rollback_config"]))
 def test_a_database_with_start_first_outlives_an_update_and_its_host(key, constraint):
     db = dataclasses.replace(_DB, start_first=key, constraint=constraint)
     story = Story(db, storage_host="worker-0")
@@ -323,7 +326,7 @@ def test_a_service_that_a_move_has_put_on_the_disk_is_not_left_there_unnoticed()
     assert "leaves the files of volume 'shop_logs' behind" in story.fail()
 
 
-@pytest.mark.parametrize("replicas", [1, 3])
+@pytest.mark.parametrize("replicas", variations.first([1, 3]))
 def test_a_silent_host_keeps_a_volume_whose_removal_is_taken_back(replicas):
     db = Service("db", _DATA, replicas, "node.labels.db == true")
     story = Story(db, storage_host="worker-0", bound=("data",))
@@ -361,7 +364,7 @@ def test_a_service_that_hands_over_a_volume_on_hosts_runs_as_it_is_written():
     assert not disk.is_paused(story.read_spec("shop_web"))
 
 
-@pytest.mark.parametrize("storage_host", ["worker-0", "manager-0"])
+@pytest.mark.parametrize("storage_host", variations.first(["worker-0", "manager-0"]))
 def test_a_volume_leaves_the_disk_only_when_every_host_can_be_told(storage_host):
     story = Story(storage_host="worker-0")
     (worker,) = story.list_hosts("shop_db")

@@ -7,7 +7,7 @@ from tests.simulation import scenarios
 
 
 @pytest.mark.parametrize(
-    "seed", variations.sample(range(scenarios.REAL_EVERY), every=3)
+    "seed", variations.sample(range(scenarios.REAL_EVERY), every=6)
 )
 def test_an_environment_survives(seed):
     assert str(scenarios.find_fault(seed) or "") == ""
