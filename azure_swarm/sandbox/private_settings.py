@@ -128,7 +128,7 @@ class PrivateSettings:
     def _project_name(self) -> str:
         file = self._mirrored_file.with_name("Pulumi.yaml")
         content = file.read_bytes() if file.exists() else b""
-        project = yaml.load(content, yaml.CSafeLoader)
+        project = yaml.load(content, yaml.CBaseLoader)
         return str(project.get("name", "")) if isinstance(project, dict) else ""
 
 
