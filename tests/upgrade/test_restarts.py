@@ -11,7 +11,11 @@ from tests.upgrade import compose_cases, project, releases
 
 # 0.1.0 has ignored `.env` and `security_opt`, so these files declared the recorded service.
 READ_DIFFERENTLY = compose_cases.OWN["cases"]["page"]
-MONITORING = {}
+MONITORING = {
+    "monitoring_alertmanager": "command, image",
+    "monitoring_exporter": "image",
+    "monitoring_prometheus": "image, labels",
+}
 
 
 def show_summary(preview):
@@ -33,7 +37,7 @@ def show_summary(preview):
         pytest.param(
             "6c9ab74/dev",
             {},
-            {"shop_store": "mounts, placement"},
+            {"shop_store": "disk id, mounts, placement"},
             id="a volume moves to the data disk",
             marks=pytest.mark.long,
         ),
