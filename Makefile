@@ -1,5 +1,5 @@
-# The commands of azure-swarm for this checkout, and those for its developers. Each one first installs what it needs, which
-# takes milliseconds if nothing is missing.
+# The first steps in this clone, and the targets for its developers. Each one first installs what it needs, which takes
+# milliseconds if nothing is missing. `./azure-swarm` runs every command.
 #   STACK=dev|test|prod   the environment; any other with a Pulumi.<stack>.yaml works too
 #   CLOUD=sandbox|azure   where it runs
 STACK ?= dev
@@ -9,47 +9,17 @@ export PULUMI_PARALLEL ?= 64
 ifeq ($(CLOUD)$(DOCKER_CONTEXT),sandbox)
 export DOCKER_HOST ?= unix:///var/run/docker.sock
 endif
-# `make up refresh` is meant in this order, also with -j. Only the suites of tests run in parallel.
+# `make up page` is meant in this order, also with -j. Only the suites of tests run in parallel.
 ifeq ($(filter test-smoke test-suites,$(MAKECMDGOALS)),)
 .NOTPARALLEL:
 endif
 
-# The commands that are also targets. This list is frozen: a new command gets no target. tools/make.py reads it for the help.
-commands := arm audit backup backups branch check-alerts clean-registry context context-rm cost doctor down drift
-commands += exec fit forward logs names page policy preview promote reboot record recover refresh releases restart
-commands += restore role rollback rotate-keys run sleep ssh ssh-config status unlock up url wake
-
 # $(call typed,YES) is the variable's value if it is on the command line. In the environment it may mean something else.
 typed = $(if $(filter command,$(origin $(1))),$($(1)))
 
-# The help needs no packages, so it comes before any set-up.
-print_help := python=$$(tools/setup/python) && $$python -m tools.make help
-
-# People type the variables that the help names. Others may be meant for a program, so only those that look like one of
-# ours are refused.
-names := $(foreach name,$(filter-out STACK CLOUD,$(.VARIABLES)),$(if $(filter command,$(origin $(name))),$(name)))
-ifneq ($(strip $(names)),)
-settings := $(shell $(print_help) | grep -oE '[[:upper:]_]+=' | tr -d =)
-misspelt := $(shell python3 tools/setup/misspelt.py $(patsubst %,'%',$(filter-out $(settings),$(names))) -- $(settings))
-$(if $(misspelt),$(error $(misspelt)))
-endif
-
-# As it was typed: make would expand the $HOME of a command itself. The make of macOS (3.81) needs two lines.
-override CMD := $(value CMD)
-export CMD
-
-stacks := $(sort $(patsubst Pulumi.%.yaml,%,$(wildcard Pulumi.*.yaml)))
-named := $(STACK)
-ifneq ($(filter promote,$(MAKECMDGOALS)),)
-$(if $(and $(FROM),$(TO)),,$(error make promote needs two stacks, such as FROM=test TO=prod))
-override STACK := $(TO)
-named := $(FROM) $(TO)
-endif
-$(if $(filter 1,$(words $(STACK))),,$(error STACK must be one name, such as dev; got '$(STACK)'))
-unknown := $(filter-out $(stacks),$(named))
-$(if $(findstring /,$(named)),$(error STACK must be a name; choose its organization with 'pulumi org set-default'; got '$(named)'))
-# Pulumi Cloud may have the settings of others.
-$(if $(and $(unknown),$(filter sandbox,$(CLOUD))),$(error STACK must be one of $(stacks), which have a Pulumi.<stack>.yaml; got '$(firstword $(unknown))'))
+# To ignore a variable such as KEEP_IMAGES=1 would deploy something that nobody meant.
+others := $(strip $(foreach name,$(filter-out STACK CLOUD,$(.VARIABLES)),$(if $(filter command,$(origin $(name))),$(name))))
+$(if $(and $(others),$(filter up page down,$(MAKECMDGOALS))),$(error The variables must be STACK or CLOUD; got $(others). ./azure-swarm --help lists the commands and their options))
 $(if $(filter-out sandbox azure,$(or $(CLOUD),none)),$(error CLOUD must be one of sandbox, azure; got '$(CLOUD)'))
 $(if $(and $(filter azure,$(CLOUD)),$(SANDBOX_PULUMI)),$(error This shell works on the sandbox: leave it with 'exit' before you use CLOUD=azure))
 
@@ -57,41 +27,42 @@ $(if $(and $(filter azure,$(CLOUD)),$(SANDBOX_PULUMI)),$(error This shell works 
 flag = $(if $(filter-out 0 no No NO false False FALSE,$($(1))),$(2))
 
 python := .venv/bin/python
-packages := $(wildcard __main__.py azure_swarm sandbox tools plugin)
+packages := __main__.py azure_swarm tools plugin
 
 setup_sandbox := tools/setup/run
 setup_azure := tools/setup/run venv toolchain docker
-run_sandbox := sandbox/run
 # A language host that we built uses the first Python on PATH. The official one finds .venv itself.
 run_azure := env PULUMI_OPTION_SUPPRESS_OUTPUTS=true VIRTUAL_ENV="$(CURDIR)/.venv" \
 	PATH="$(CURDIR)/.venv/bin:$$(tools/setup/toolchain --print):$$PATH"
 
 .DEFAULT_GOAL := help
-.PHONY: $(commands) help setup completion goldens check unit test test-smoke smoke test-ci test-long test-all test-edits test-suites \
+.PHONY: up page down help setup goldens check unit test test-smoke smoke test-ci test-long test-all test-edits test-suites \
 	test-release test-kernel test-boot test-day-two test-engines test-disasters fuzz simulate bench mutants lock audit-deps
 
-# In a new clone, install the Python packages at the same time as the rest, and not before it.
-up preview: $(if $(wildcard .venv),,setup)
-$(commands):
-	@$(if $(filter names,$@),,tools/setup/run venv)
-	@STACK='$(STACK)' CLOUD=$(CLOUD) CLUSTER='$(call typed,CLUSTER)' ADMIT='$(call typed,ADMIT)' YES='$(call typed,YES)' \
-		$(foreach name,APPLICATION BUILD FORCE_DETACH KEEP_IMAGES LIFT OVERWRITE_PROTECTED PULL SUMMARY TO USE_CHECKOUT VERBOSE,$(name)='$(call typed,$(name))') \
-		$(if $(filter up preview,$@),JSON='$(call typed,JSON)') \
-		$(python) -m tools.make $@
+command = ./azure-swarm $@ --stack='$(STACK)' --cloud=$(CLOUD)
 
 ##@ Start
 help: ## Show this help
-	@$(print_help)
+	@echo "make TARGET [STACK=dev|test|prod] [CLOUD=sandbox|azure]; the defaults are STACK=dev CLOUD=sandbox"
+	@echo "./azure-swarm --help lists the commands that operate an environment."
+	@awk '/^##@ / { print "\n" substr($$0, 5) ":" } \
+		/^[a-z-]+:.*## / { name = $$1; sub(/:/, "", name); sub(/.*## /, ""); printf "  %-15s%s\n", name, $$0 }' Makefile
 
 setup: ## Install missing prerequisites on this machine, without deploying
 	@$(setup_$(CLOUD))
 
-completion: ## Print a file for bash that completes targets, STACK, HOST and SERVICE: eval "$(make completion)"
-	@cat tools/completion.bash
+# In a new clone, install the Python packages at the same time as the rest, and not before it.
+up: $(if $(wildcard .venv),,setup) ## Deploy the sample shop, and print its URL
+	@$(command)
 
-##@ Deploy
+page: ## Show the dashboard in a browser
+	@$(command)
+
+down: ## Remove the environment
+	@$(command)
+
 smoke: setup ## Take a small environment from `up` to `down` under load; on Azure it asks before it spends money
-	@$(run_$(CLOUD)) $(python) -m tests.smoke --stack $(STACK) --cloud $(CLOUD)
+	@$(if $(filter azure,$(CLOUD)),$(run_azure)) $(python) -m tests.smoke --stack '$(STACK)' --cloud $(CLOUD)
 
 ##@ For developers of azure-swarm
 goldens: ## Rewrite the golden records and templates

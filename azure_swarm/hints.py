@@ -1,7 +1,7 @@
 """Commands for people to copy, spelt as they have called ours.
 
-After `make status`, a hint says `make up STACK=prod`; after `azure-swarm status`, it
-says `azure-swarm up -s prod`. This module needs the standard library only.
+After `azure-swarm status`, a hint says `azure-swarm up`; after `./azure-swarm status`
+in a clone, it says `./azure-swarm up`. This module needs the standard library only.
 """
 
 import dataclasses
@@ -9,12 +9,18 @@ import json
 import os
 import pathlib
 
-MAKE = "make"
 SCRIPT = "azure-swarm"
 VARIABLE = "AZURE_SWARM_HINTS"
 """The command passes its `Hints` to the program and the providers in this variable."""
+PROGRAM = "AZURE_SWARM_PROGRAM"
+"""For plain Pulumi in the sandbox's shell: how the user has called the command."""
 IS_CHECKOUT = pathlib.Path(__file__).with_name("components").is_symlink()
 """False if the package is installed: the wheel has a folder in place of the link."""
+
+
+def _get_program() -> str:
+    """Return the command's name under plain Pulumi. A clone does not have it on PATH."""
+    return os.environ.get(PROGRAM) or (f"./{SCRIPT}" if IS_CHECKOUT else SCRIPT)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -23,7 +29,7 @@ class Hints:
 
     stack: str = "dev"
     cloud: str = "sandbox"
-    program: str = MAKE if IS_CHECKOUT else SCRIPT
+    program: str = dataclasses.field(default_factory=_get_program)
     cluster: str = ""
 
     def make(self, command: str, **options: str | bool) -> str:
@@ -41,45 +47,34 @@ class Hints:
         return " ".join([self.program, command, *words])
 
     def option(self, name: str, value: str | bool = "") -> str:
-        """Return an option, with its value if it has one: HOST is `--host` in a shell."""
-        if self.program == MAKE:
-            text = "1" if value is True else _quote(str(value))
-            return f"{name}={text}" if value else name
+        """Return an option, with its value if it has one: HOST is `--host`."""
         flag = "-s" if name == "STACK" else f"--{name.lower().replace('_', '-')}"
         return f"{flag} {_quote(value)}" if value and value is not True else flag
 
     def up(self, **options: str | bool) -> str:
-        """Return `up` with those options that are set. In a shell, APPLICATION is its argument."""
+        """Return `up` with those options that are set. APPLICATION is its argument."""
         given = {name: value for name, value in options.items() if value}
         return self.make("up", **given).replace(" --application ", " ")
 
     def promote(self, source: str, release: int = 0) -> str:
         """Return the command that promotes a release, by default the running one."""
         options = {"RELEASE": str(release)} if release else {}
-        if self.program == MAKE:
-            without_stack = dataclasses.replace(self, stack="dev")
-            return without_stack.make("promote", FROM=source, TO=self.stack, **options)
         return self.make("promote", FROM=source, **options)
 
     def pulumi(self, arguments: str) -> str:
         """Return a command of Pulumi's own, such as `config get workers`."""
         command = f"pulumi {arguments} -s {self.stack}"
-        if self.program == MAKE:
-            return f"sandbox/run {command}" if self.cloud == "sandbox" else command
         cloud = "" if self.cloud == "sandbox" else f" --cloud {self.cloud}"
         return f"{self.program} {command}{cloud}"
 
     def env(self, *words: str) -> str:
-        """Return a command such as `env import .env`, which has no target in make."""
-        program = SCRIPT if self.program == MAKE else self.program
-        commands = dataclasses.replace(self, program=program, cluster="")
+        """Return a command such as `env import .env`."""
+        commands = dataclasses.replace(self, cluster="")
         return commands.make(" ".join(["env", *map(_quote, words)]))
 
     def exec(self, service: str, command: str) -> str:
         """Return the command that runs another one, already quoted, in a service's container."""
-        program = SCRIPT if self.program == MAKE else self.program
-        commands = dataclasses.replace(self, program=program)
-        return f"{commands.make(f'exec {service}')} -- {command}"
+        return f"{self.make(f'exec {service}')} -- {command}"
 
     def configure(self, key: str, value: str) -> str:
         """Return the command that changes a setting."""
@@ -123,7 +118,6 @@ def make_pulumi(arguments: str) -> str:
 def _quote(value: str) -> str:
     if all(letter.isalnum() or letter in "-_./:" for letter in value):
         return value
-    # Inside single quotes a shell leaves everything else alone, and the Makefile takes
-    # CMD as it is.
+    # Inside single quotes a shell leaves everything else alone.
     escaped = value.replace("'", "'\\''")
     return f"'{escaped}'"

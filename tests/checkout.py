@@ -4,6 +4,7 @@ import pathlib
 import subprocess
 
 ROOT = pathlib.Path(__file__).parents[1]
+COMMAND = ROOT / "azure-swarm"
 
 
 def copy(folder: pathlib.Path) -> None:

@@ -10,19 +10,16 @@ from azure_swarm.cli import main as command_line
 from tests import checkout
 
 
-def main(words, folder=checkout.ROOT, *, program="azure-swarm", **how):
-    """Run a command line in a folder and return its exit code. It installs nothing.
-
-    `how` may have a `caller` in place of the program, and a function `provide`.
-    """
+def main(
+    words, folder=checkout.ROOT, *, program="azure-swarm", provide=lambda _parts: 0
+):
+    """Run a command line in a folder and return its exit code. It installs nothing."""
     with (
         contextlib.chdir(folder),
         mock.patch.dict(os.environ),
-        mock.patch.object(setup, "provide", how.get("provide", lambda _parts: 0)),
+        mock.patch.object(setup, "provide", provide),
         contextlib.ExitStack() as handlers,
     ):
         for ending in (signal.SIGHUP, signal.SIGTERM):
             handlers.callback(signal.signal, ending, signal.getsignal(ending))
-        return command_line.main(
-            words, how.get("caller") or command_line.Caller(program)
-        )
+        return command_line.main(words, program)

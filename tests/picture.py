@@ -24,12 +24,7 @@ def main() -> None:
     parser.add_argument(
         "--stack", default="dev", help="an environment with a Pulumi.<stack>.yaml"
     )
-    command = [
-        "make",
-        "--no-print-directory",
-        "page",
-        f"STACK={parser.parse_args().stack}",
-    ]
+    command = ["./azure-swarm", "page", "--stack", parser.parse_args().stack]
     with (
         subprocess.Popen(
             command,

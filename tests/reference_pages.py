@@ -3,10 +3,9 @@ of the swarm provider.
 """
 
 import pathlib
-import textwrap
 from collections.abc import Iterator
 
-from azure_swarm.cli import commands, parsing
+from azure_swarm.cli import commands, parsing, schema
 from azure_swarm.providers.swarm import plugin
 from tests import checkout
 
@@ -35,18 +34,16 @@ def list_pages() -> Iterator[tuple[pathlib.Path, str]]:
 
 
 def _write_commands() -> str:
-    shared = commands.Command(commands.Subject.START, announces_stack=True)
+    shared = schema.Command(schema.Subject.START, announces_stack=True)
     parts = [_COMMANDS, _list_options(shared.list_options())]
-    names = {name: name for name in commands.list_names()}
-    for name, _, command in parsing.summarize(names):
+    for name, _, command in parsing.summarize(commands.list_names()):
         if (heading := f"## {command.subject}\n") not in parts:
             parts.append(heading)
-        docstring, _ = commands.describe(name)
-        description, _, examples = docstring.partition("\n\nExamples:\n")
-        parts.append(f"### {name}\n{description}\n")
+        examples = "".join(f"azure-swarm {line}\n" for line in command.examples)
+        parts.append(f"### {name}\n{command.description}\n")
         if command.options:
             parts.append(_list_options(command.options))
-        parts.append(f"```sh\n{textwrap.dedent(examples)}\n```\n")
+        parts.append(f"```sh\n{examples}```\n")
     return "\n".join(parts)
 
 
@@ -54,7 +51,7 @@ def _list_options(options) -> str:
     rows = []
     for option in options:
         written = f"{option.flag} {option.variable}"
-        if isinstance(option, commands.Switch):
+        if isinstance(option, schema.Switch):
             written = option.flag
         elif option.is_positional:
             written = option.variable

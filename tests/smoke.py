@@ -128,7 +128,7 @@ class Smoke:
         self._env.edit(
             _COMPOSE, lambda text: text.replace("DRAIN_SECONDS=5", "DRAIN_SECONDS=6", 1)
         )
-        return self._env.make("up")
+        return self._env.run("up")
 
     def _replace_host(self) -> str:
         before = {node["name"] for node in self._env.outputs["nodes"]}
@@ -137,7 +137,7 @@ class Smoke:
                 settings_files.read_all(self._env.stack, self._env.folder)
             )
         )
-        output = self._env.make("up")
+        output = self._env.run("up")
         kept = before & {node["name"] for node in self._env.outputs["nodes"]}
         assert len(kept) == len(before) - 1, (
             f"{output}\nOf {before}, these hosts are left: {kept}."
@@ -146,11 +146,11 @@ class Smoke:
 
     def _move_disk(self) -> str:
         assert self._env.count_orders("PUT", "orders/customer/first-order") == 1
-        (backup,) = self._env.make_json("backup")
+        (backup,) = self._env.run_json("backup")
         self._backup = backup["name"]
         assert self._env.count_orders("PUT", "orders/customer/later-order") == 2
         self._env.configure(storageHost="worker-0")
-        output = self._env.make("up")
+        output = self._env.run("up")
         assert "moving the data disk to worker-0-" in output, (
             f"{output}\nNo disk has moved."
         )
@@ -158,7 +158,7 @@ class Smoke:
         return output
 
     def _restore(self) -> str:
-        output = self._env.make("restore", "VOLUME=shop_data", f"FROM={self._backup}")
+        output = self._env.run("restore", "shop_data", f"--from={self._backup}")
         assert self._env.count_orders() == 1, f"{output}\nThe backup is not back."
         return output
 
@@ -168,10 +168,10 @@ class Smoke:
             f"{shop}/carts/sleepyhead/honey", b'{"quantity": 7}', method="PUT"
         )
         products = json.load(urllib.request.urlopen(order, timeout=10))["products"]
-        stopped = self._env.make("sleep")
-        refused = self._env.make("up", check=False)
-        assert "are stopped. Run 'make wake" in refused, refused
-        started = self._env.make("wake")
+        stopped = self._env.run("sleep")
+        refused = self._env.run("up", check=False)
+        assert "are stopped. Run './azure-swarm wake" in refused, refused
+        started = self._env.run("wake")
         assert (
             json.load(urllib.request.urlopen(f"{shop}/shop/sleepyhead", timeout=10))[
                 "products"
@@ -182,11 +182,11 @@ class Smoke:
 
     def _find_drift(self) -> str:
         """Check that nothing so far counts as drift, but that a label added by hand does."""
-        clean = self._env.make("drift")
+        clean = self._env.run("drift")
         assert "No drift in " in clean, clean
 
         self._label_node("--label-add=by=hand")
-        changed = self._env.make("drift", check=False)
+        changed = self._env.run("drift", check=False)
         self._label_node("--label-rm=by")
         assert re.search(r"SwarmNode \S+ was changed.\n  labels", changed), changed
         assert "Drift in 1 of " in changed, changed
@@ -196,10 +196,10 @@ class Smoke:
         """Change a node's labels without Pulumi, which restarts no task."""
         name = self._env.outputs["nodes"][0]["name"]
         command = f"docker node update {option} {name}"
-        self._env.make("ssh", "HOST=manager-0", f"CMD={command}")
+        self._env.run("ssh", "manager-0", "--", command)
 
     def _refresh(self) -> str:
-        return self._env.make("refresh") + self._env.pulumi(
+        return self._env.run("refresh") + self._env.pulumi(
             "preview", "--expect-no-changes"
         )
 
@@ -322,15 +322,7 @@ class Price:
 
 def read_price(env: environment.Environment) -> Price:
     """Return the environment's price. Raise a `ToolError` if its program refuses the settings."""
-    command = [
-        ".venv/bin/python",
-        "-m",
-        "tools.record",
-        "cost",
-        "--stack",
-        env.stack,
-        "--json",
-    ]
+    command = [environment.COMMAND, "cost", "--stack", env.stack, "--json"]
     done = subprocess.run(command, cwd=env.folder, capture_output=True, text=True)
     if done.returncode != 0:
         raise operate.ToolError(done.stderr.strip().rpartition("azure-swarm: ")[2])

@@ -38,9 +38,7 @@ class Evidence:
             deployed = [item["urn"] for item in state.list_entries(export)]
             self._parts[f"The state after: {title}"] = "\n".join(deployed)
         with contextlib.suppress(Exception):
-            self._parts[f"doctor after: {title}"] = self._env.make(
-                "doctor", check=False
-            )
+            self._parts[f"doctor after: {title}"] = self._env.run("doctor", check=False)
 
     def write(self, steps: str, settings: Mapping[str, object]) -> None:
         """Write the file."""

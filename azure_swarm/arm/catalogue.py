@@ -359,7 +359,7 @@ TYPES: Mapping[str, ResourceType] = {
         actions=(
             "virtualMachines/instanceView/read",
             "virtualMachines/retrieveBootDiagnosticsData/action",
-            # `make wake` and `make sleep`.
+            # `wake` and `sleep`.
             "virtualMachines/start/action",
             "virtualMachines/deallocate/action",
             # `recover` restarts an unreachable host.

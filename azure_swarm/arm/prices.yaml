@@ -1,5 +1,5 @@
-# What `make cost` counts with; put your own region's and agreement's prices here (https://prices.azure.com/api/retail/prices).
-# `make fit` chooses among the sizes that are listed.
+# What `azure-swarm cost` counts with; put your own region's and agreement's prices here (https://prices.azure.com/api/retail/prices).
+# `azure-swarm fit` chooses among the sizes that are listed.
 # These are rounded list prices of Linux, pay as you go, in East US. They were not read from Azure's price list on that
 # day, which was out of reach: those of VM sizes, of the NAT gateway and of addresses agree with public price tables, the
 # others are general knowledge. West Europe is some 10 to 20 per cent dearer.
@@ -16,7 +16,7 @@ perHour:
   Standard_D4ls_v5: 0.17
   Standard_D2lds_v5: 0.096
   Standard_D4lds_v5: 0.192
-  # What `make up` suggests when Azure has no room for a size.
+  # What `azure-swarm up` suggests when Azure has no room for a size.
   Standard_D2as_v5: 0.086
   Standard_D4as_v5: 0.172
   Standard_D8as_v5: 0.344

@@ -5,10 +5,10 @@ Both cloud-init and Ignition get them from here.
 The engine comes from the distribution, or in a pinned version from Docker's own
 repository. Unattended upgrades come from the distribution's security archive. They
 include the engine on Debian only, whose packages leave containers running. They never
-restart the machine: `make reboot` restarts hosts one at a time (docs/adr/restarts.md).
+restart the machine: `reboot` restarts hosts one at a time (docs/adr/restarts.md).
 
 Each hardening rule has its number in the CIS Docker Benchmark 1.6, if there is one.
-docs/adr/hosts.md has the table, and `make audit` checks a running stack. Left out:
+docs/adr/hosts.md has the table, and `audit` checks a running stack. Left out:
 
 - live-restore (2.15): the engine refuses it in a swarm.
 - userns-remap (2.9): it breaks services with volumes of the host and `--network host`.

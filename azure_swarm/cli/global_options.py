@@ -11,7 +11,7 @@ _LONG_FLAGS = {"-s": "--stack", "-y": "--yes"}
 def split(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
     """Separate the leading global options from the rest of a command line.
 
-    Each option becomes one word that every version accepts, such as `--stack=prod`.
+    Each option becomes one word, such as `--stack=prod`.
     """
     options = []
     rest = list(arguments)
@@ -38,17 +38,3 @@ def list_unsupported(name: str, options: Sequence[str]) -> list[str]:
     accepted = {option.flag for option in declarations.COMMANDS[name].list_options()}
     flags = [option.partition("=")[0] for option in options]
     return [flag for flag in flags if flag not in accepted]
-
-
-def put_command_first(arguments: Sequence[str]) -> list[str]:
-    """Move the global options behind the command, where older versions expect them.
-
-    An invalid command line is not changed, so that the version that runs rejects it.
-    """
-    options, rest = split(arguments)
-    if not options or not rest or list_unsupported(rest[0], options):
-        return list(arguments)
-    name, *words = rest
-    if name == "help" or name.startswith("-"):
-        return rest
-    return [name, *options, *words]

@@ -32,7 +32,7 @@ def main(program: str = hints.SCRIPT) -> int:
     called_as = os.environ.pop(_CALLED_AS, "")
     try:
         if not called_as:
-            refuse_unsupported_sandbox(arguments)
+            _refuse_unsupported_sandbox(arguments)
             _hand_over(program, arguments)
     except (operate.ToolError, OSError) as error:
         return terminal.report(
@@ -43,10 +43,10 @@ def main(program: str = hints.SCRIPT) -> int:
 
     from azure_swarm.cli import main
 
-    return main.main(arguments, main.Caller(called_as or program))
+    return main.main(arguments, called_as or program)
 
 
-def refuse_unsupported_sandbox(arguments: Sequence[str]) -> None:
+def _refuse_unsupported_sandbox(arguments: Sequence[str]) -> None:
     """Raise a `ToolError` if a command needs the sandbox, and this machine cannot run it."""
     # Linux skips the imports, which would slow down every command.
     if os.uname().sysname == "Linux":
@@ -62,20 +62,19 @@ def _needs_sandbox(arguments: Sequence[str]) -> bool:
 
     The arguments are not parsed, because the pinned version may accept other options.
     """
-    from azure_swarm.cli import commands
+    from azure_swarm.cli import declarations, schema
 
     options, rest = global_options.split(arguments)
     name, *words = rest or [""]
     if "--" in words:
         words = words[: words.index("--")]
-    if name not in commands.list_names() or not _QUICK.isdisjoint([name, *words[:1]]):
+    if name not in declarations.COMMANDS or not _QUICK.isdisjoint([name, *words[:1]]):
         return False
     if name in ("sandbox", "sweep"):
         return True
     pairs = ["=".join(pair) for pair in itertools.pairwise(words)]
     is_on_azure = "--cloud=azure" in [*options, *words, *pairs]
-    _, command = commands.describe(name)
-    return command.scope is commands.Scope.STACK and not is_on_azure
+    return declarations.COMMANDS[name].scope is schema.Scope.STACK and not is_on_azure
 
 
 def _hand_over(program: str, arguments: Sequence[str]) -> None:
@@ -83,8 +82,7 @@ def _hand_over(program: str, arguments: Sequence[str]) -> None:
     from azure_swarm.cli import pins
     from azure_swarm.operate import projects
 
-    # An older version may have a Python that would decode files in the locale's encoding.
-    variables = {**os.environ, _CALLED_AS: program, "PYTHONUTF8": "1"}
+    variables = {**os.environ, _CALLED_AS: program}
     python = None
     try:
         project = projects.find(pathlib.Path.cwd())
@@ -104,6 +102,5 @@ def _hand_over(program: str, arguments: Sequence[str]) -> None:
             variables["PYTHONPATH"] = str(project.folder)
 
     if python:
-        arguments = global_options.put_command_first(arguments)
         # With -P, the application's modules cannot shadow azure-swarm's.
         os.execve(python, [python, "-P", "-m", "azure_swarm", *arguments], variables)

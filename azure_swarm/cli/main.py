@@ -3,50 +3,29 @@
 Modules that `--help` does not need are imported lazily.
 """
 
-import dataclasses
 import json
 import os
 import pathlib
 import select
 import signal
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import azure_swarm
 from azure_swarm import hints, operate
-from azure_swarm.cli import commands, declarations, global_options, parsing
+from azure_swarm.cli import commands, declarations, global_options, parsing, schema
 from azure_swarm.operate import terminal
 
 
-@dataclasses.dataclass(frozen=True)
-class Caller:
-    """Describes how the CLI was invoked.
-
-    Only the legacy entry points in a source checkout set fields other than `program`.
-    """
-
-    program: str
-    hint_program: str = ""
-    """The program name to use in suggested commands, if it differs from `program`."""
-    folder: pathlib.Path | None = None
-    """The project's folder; by default the project is found from the working directory."""
-    names: Mapping[str, str] | None = None
-    """Maps each accepted command word to a command name; by default all commands are accepted."""
-    choose_cloud: Callable[[commands.Command], str] = lambda _command: ""
-    """Returns the cloud to use when `--cloud` is omitted, or an empty string for the default."""
-    confirmed_commands: Sequence[str] = ()
-    """The commands that always run as if `--yes` was given."""
-
-
-def main(arguments: Sequence[str], caller: Caller) -> int:
+def main(arguments: Sequence[str], program: str = hints.SCRIPT) -> int:
     """Run one command and return its exit code.
 
+    `program` is how the user has called the command, which help and advice repeat.
     Exit code 1 means a problem or an error, which `--json` prints as `{"error": ...}`.
     Code 2 means an unknown command or option. Codes above 128 indicate a signal, such
     as 130 for Ctrl-C.
     """
-    names = caller.names or {name: name for name in commands.list_names()}
     leading, words = global_options.split(arguments)
     if leading and not words:
         return _reject(f"A command must follow '{' '.join(arguments)}'.")
@@ -54,27 +33,26 @@ def main(arguments: Sequence[str], caller: Caller) -> int:
     if word == "help":
         word, *rest = [*rest[:1], "--help"]
     if word in ("-h", "--help") or [word, *rest] == ["--all", "--help"]:
-        # A legacy entry point has its own selection of commands.
-        is_complete = caller.names or "--all" in [word, *rest]
-        listed = names if is_complete else parsing.EVERYDAY
-        print(parsing.make_help(caller.program, names, listed))
+        is_complete = "--all" in [word, *rest]
+        listed = commands.list_names() if is_complete else parsing.EVERYDAY
+        print(parsing.make_help(program, listed))
         return 0
     if word == "--version":
         print(f"azure-swarm {azure_swarm.__version__}{_describe_origin()}")
         return 0
-    if word not in names:
-        return _reject(parsing.explain_unknown(caller.program, word, names))
-    if flags := global_options.list_unsupported(names[word], leading):
+    if word not in declarations.COMMANDS:
+        return _reject(parsing.explain_unknown(program, word))
+    if flags := global_options.list_unsupported(word, leading):
         return _reject(f"{flags[0]} cannot be used before the command '{word}'.")
 
-    options = parsing.parse(caller.program, word, names[word], [*leading, *rest])
+    options = parsing.parse(program, word, [*leading, *rest])
 
     from azure_swarm.arm.catalogue import UncoveredTypeError
     from azure_swarm.providers.kit import ResourceError
 
     _end_on_signals()
     try:
-        code = _run(names[word], options, caller)
+        code = _run(word, options, program)
         # Flush here, where a broken pipe is handled. At exit, Python would report it.
         sys.stdout.flush()
         return code
@@ -100,24 +78,21 @@ def _reject(message: str) -> int:
     return 2
 
 
-def _run(name: str, options: dict[str, Any], caller: Caller) -> int:
+def _run(name: str, options: dict[str, Any], program: str) -> int:
     from azure_swarm.operate import projects
 
-    hints.Hints(program=caller.hint_program or caller.program).publish()
+    hints.Hints(program=program).publish()
     command = declarations.COMMANDS[name]
     run: Callable[..., int] = commands.load(name).run
-    if command.scope is commands.Scope.NOTHING:
+    if command.scope is schema.Scope.NOTHING:
         return run(**options)
 
-    project = projects.find(caller.folder or pathlib.Path.cwd())
-    if command.scope is commands.Scope.PROJECT:
+    project = projects.find(pathlib.Path.cwd())
+    if command.scope is schema.Scope.PROJECT:
         return run(project, **options)
 
     from azure_swarm.cli import running
 
-    options["cloud"] = options["cloud"] or caller.choose_cloud(command)
-    if name in caller.confirmed_commands:
-        options["yes"] = True
     return running.run(name, project, options)
 
 

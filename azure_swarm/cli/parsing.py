@@ -5,10 +5,10 @@ import difflib
 import os
 import shlex
 import sys
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from typing import Any
 
-from azure_swarm.cli import commands, declarations, schema
+from azure_swarm.cli import declarations, schema
 
 # The help lists only these commands, unless it is given `--all`.
 EVERYDAY = (
@@ -19,9 +19,6 @@ EVERYDAY = (
 )
 # These commands are listed first in their section of the help.
 _FIRST = ("init", "up", "status")
-# Later options made abbreviations of these flags ambiguous, such as `up --a`. Scripts may
-# use those abbreviations, so these flags take precedence.
-_PREFERRED_FLAGS = ("--admit", "--cloud", "--from", "--pin", "--stack", "--tail")
 _HEAD = """\
 usage: {program} [-s STACK] [--cloud azure] COMMAND [OPTIONS]
 
@@ -41,38 +38,35 @@ _EXAMPLES = """\
 """
 
 
-def make_help(program: str, names: Mapping[str, str], listed: Collection[str]) -> str:
-    """Return the top-level help text, which lists the commands in `listed`.
-
-    `names` maps the word that the user types to the command's name.
-    """
+def make_help(program: str, listed: Collection[str]) -> str:
+    """Return the top-level help text, which lists the commands in `listed`."""
     sections: dict[str, str] = {}
-    for word, summary, command in summarize({word: names[word] for word in listed}):
-        row = f"    {word:<16}{summary}\n"
+    for name, summary, command in summarize(listed):
+        row = f"    {name:<16}{summary}\n"
         sections[command.subject] = sections.get(command.subject, "") + row
     sections["Options, before or after the command"] = "".join(
         map(_describe_option, schema.GLOBAL_OPTIONS)
     )
-    sections["Help"] = _HELP_OPTIONS.format(program=program, count=len(names))
-    if "up" in names:
-        sections["Examples"] = _EXAMPLES.format(program=program)
+    count = len(declarations.COMMANDS)
+    sections["Help"] = _HELP_OPTIONS.format(program=program, count=count)
+    sections["Examples"] = _EXAMPLES.format(program=program)
     parts = [f"{_emphasize(heading)}\n{text}" for heading, text in sections.items()]
     return "\n".join([_HEAD.format(program=program), *parts])
 
 
-def summarize(names: Mapping[str, str]) -> list[tuple[str, str, commands.Command]]:
+def summarize(names: Collection[str]) -> list[tuple[str, str, schema.Command]]:
     """List each command's name, one-line summary and declaration, in the order of the help."""
     rows = []
-    for word in sorted(names, key=lambda word: word not in _FIRST):
-        command = declarations.COMMANDS[names[word]]
-        rows.append((word, command.summary.removesuffix("."), command))
-    subjects = list(commands.Subject)
+    for name in sorted(names, key=lambda name: name not in _FIRST):
+        command = declarations.COMMANDS[name]
+        rows.append((name, command.summary.removesuffix("."), command))
+    subjects = list(schema.Subject)
     return sorted(rows, key=lambda row: subjects.index(row[2].subject))
 
 
-def _describe_option(option: commands.Option) -> str:
+def _describe_option(option: schema.Option) -> str:
     written = ", ".join(filter(None, [option.short, option.flag]))
-    if not isinstance(option, commands.Switch):
+    if not isinstance(option, schema.Switch):
         written += f" {option.variable}"
     return f"  {written:<19}{option.help}\n"
 
@@ -84,21 +78,21 @@ def _emphasize(heading: str) -> str:
     return f"\033[1;34m{heading}:\033[0m"
 
 
-def explain_unknown(program: str, word: str, names: Mapping[str, str]) -> str:
+def explain_unknown(program: str, word: str) -> str:
     """Return the error message for an unknown command, suggesting a close match if there is one."""
     if word.startswith("-"):
         return (
             f"Expected a command; got '{word}'. Only -s STACK, --cloud CLOUD, "
             "--cluster CLUSTER, --admit IP and -y may come before the command."
         )
-    if guesses := difflib.get_close_matches(word, names, n=1):
+    if guesses := difflib.get_close_matches(word, declarations.COMMANDS, n=1):
         return f"Unknown command '{word}'. Did you mean {guesses[0]}?"
     return (
         f"Unknown command '{word}'. Run '{program} --help --all' to list the commands."
     )
 
 
-def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str, Any]:
+def parse(program: str, name: str, arguments: list[str]) -> dict[str, Any]:
     """Parse a command's arguments into keyword arguments for its `run` function.
 
     Exit the process on `--help` or a usage error.
@@ -108,7 +102,7 @@ def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str,
     # A command that wraps another program forwards `--help` unless it is the first argument.
     hands_on = command.words and not command.options
     parser = argparse.ArgumentParser(
-        prog=f"{program} {word}",
+        prog=f"{program} {name}",
         usage=f"%(prog)s [OPTIONS] {command.words}" if command.words else None,
         description=command.description,
         epilog=f"examples:{examples}",
@@ -125,8 +119,7 @@ def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str,
         found, words = parser.parse_known_args(arguments[:end])
         return {**vars(found), "words": words + rest}
 
-    expanded = [_expand_abbreviation(argument, command) for argument in arguments[:end]]
-    found, unknown = parser.parse_known_intermixed_args(expanded)
+    found, unknown = parser.parse_known_intermixed_args(arguments[:end])
     options = vars(found)
     if "cmd" not in options:
         unknown += rest
@@ -141,14 +134,3 @@ def parse(program: str, word: str, name: str, arguments: list[str]) -> dict[str,
         # A single argument is treated as a shell command line, as in `-- 'ls | wc'`.
         options["cmd"] = words[0] if len(words) == 1 else shlex.join(words)
     return options
-
-
-def _expand_abbreviation(argument: str, command: commands.Command) -> str:
-    """Spell out an abbreviation of a preferred flag. Return other arguments unchanged."""
-    prefix, equals, value = argument.partition("=")
-    if not prefix.startswith("--"):
-        return argument
-    for option in command.list_options():
-        if option.flag in _PREFERRED_FLAGS and option.flag.startswith(prefix):
-            return f"{option.flag}{equals}{value}"
-    return argument

@@ -30,7 +30,7 @@ class Scope(enum.Enum):
 
 @dataclasses.dataclass(frozen=True)
 class Option:
-    """An option with a value: `--host worker-0`, or HOST=worker-0."""
+    """An option with a value, such as `--host worker-0`."""
 
     flag: str
     help: str
@@ -44,7 +44,7 @@ class Option:
 
     @property
     def variable(self) -> str:
-        """The make variable for this option, such as HOST for `--host`."""
+        """The placeholder of the value in the help, such as HOST for `--host`."""
         return self.flag.removeprefix("--").upper().replace("-", "_")
 
     def add_to(self, parser: argparse.ArgumentParser) -> None:
@@ -68,7 +68,7 @@ class Option:
 
 
 class Switch(Option):
-    """An option that is on or off: `--force`, or FORCE=1."""
+    """An option that is on or off, such as `--force`."""
 
     def add_to(self, parser: argparse.ArgumentParser) -> None:
         """Add this boolean flag to an argument parser."""
@@ -96,7 +96,7 @@ class Repeated(Option):
 
 
 class Names(Option):
-    """A positional list: `restore data uploads`, or VOLUME="data uploads". None if it is empty."""
+    """A positional list, as in `restore data uploads`. None if it is empty."""
 
     def add_to(self, parser: argparse.ArgumentParser) -> None:
         """Add the positional arguments, and the hidden flag, to an argument parser."""

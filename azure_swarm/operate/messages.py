@@ -6,7 +6,7 @@ import os
 import shutil
 from collections.abc import Sequence
 
-from azure_swarm import hints, operate
+from azure_swarm import operate
 from azure_swarm.operate import terminal
 
 _NARROWEST_COLUMN = 16
@@ -69,10 +69,8 @@ def confirm(question: str) -> bool:
     try:
         answer = input(f"{question} [yes/no] ")
     except EOFError as error:
-        is_make = hints.current().program == hints.MAKE
-        consent = "PULUMI_SKIP_CONFIRMATIONS=true" if is_make else "--yes"
         raise operate.ToolError(
-            f"This command needs confirmation. Run it in a terminal, or with {consent}."
+            "This command needs confirmation. Run it in a terminal, or with --yes."
         ) from error
     return answer.strip().lower() in ("y", "yes")
 

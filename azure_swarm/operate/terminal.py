@@ -9,10 +9,10 @@ import sys
 import textwrap
 from typing import IO
 
-_PROGRAM = r"(?:\S*azure-swarm|make|pulumi|sandbox/run|az|docker|curl|git|gh|sudo) "
+_PROGRAM = r"(?:\S*azure-swarm|pulumi|az|docker|curl|git|gh|sudo) "
 # A command in quotes, a command that ends the line, or a row of a table.
 _UNBREAKABLE = re.compile(
-    rf"(['\"`]){_PROGRAM}(?:(?!\1{_PROGRAM}|\1\. ).)*\1(?!\w)"
+    rf"(['\"`]){_PROGRAM}(?:(?!\1{_PROGRAM}|\1\. ).)*\1(?!\w|{_PROGRAM})"
     rf"|(?:^|(?<=: ))(?:> |{_PROGRAM}).*|(?<=run: ).*"
     r"|^.*  .*"
 )

@@ -3,7 +3,6 @@
 `pulumi-resource-azure-native` on the PATH is our stand-in for Azure, and the state stays
 on this machine. Your program and your Pulumi login are not changed.
 
-  SANDBOX_PROJECT  folder of the Pulumi project; default: the checkout, or this folder
   SANDBOX_HOME     folder for state, keys and accounts; default: .sandbox in a checkout,
                    for other projects a folder in ~/.local/state
   SANDBOX_PREFIX   prefix of names in Docker; default: derived from SANDBOX_HOME
@@ -36,7 +35,7 @@ import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 
-from azure_swarm import hints, setup, user_files
+from azure_swarm import setup, user_files
 from azure_swarm.sandbox import certificates
 lazy from azure_swarm.migrations import format_1
 
@@ -49,12 +48,6 @@ _FOREIGN = re.compile(
     r"ARM_.*|AZURE_(?!SWARM_).*|BASH_ENV|DOCKER_CONTEXT|PYTHONDONTWRITEBYTECODE"
     r"|PULUMI_(DIY_BACKEND_.*|ACCESS_TOKEN|API|CREDENTIALS_PATH|STACK|CONFIG_PASSPHRASE)"
 )
-
-
-def find_project() -> pathlib.Path:
-    """Return the folder that SANDBOX_PROJECT names, or its default."""
-    default = _ROOT if hints.IS_CHECKOUT else "."
-    return pathlib.Path(os.environ.get("SANDBOX_PROJECT") or default).resolve()
 
 
 def run(project: pathlib.Path, words: Sequence[str]) -> int:
@@ -81,7 +74,7 @@ def locate(environment: Mapping[str, str], project: pathlib.Path) -> dict[str, s
     # In the shell of another project, what has not changed since leads to its sandbox.
     opened = variables.get("SANDBOX_OPENED", "").split(":")
     for name in ("SANDBOX_HOME", "SANDBOX_PREFIX"):
-        if opened[2:3] != [str(project)] and variables.get(name) in opened:
+        if opened[1:2] != [str(project)] and variables.get(name) in opened:
             del variables[name]
 
     folder = pathlib.Path(variables.get("SANDBOX_HOME") or project / ".sandbox")
@@ -98,7 +91,7 @@ def locate(environment: Mapping[str, str], project: pathlib.Path) -> dict[str, s
     return variables | {
         "SANDBOX_PROJECT": str(project),
         "SANDBOX_HOME": str(folder),
-        "SANDBOX_OPENED": f":{_ROOT}:{project}:{folder}:{prefix}:",
+        "SANDBOX_OPENED": f":{project}:{folder}:{prefix}:",
     }
 
 

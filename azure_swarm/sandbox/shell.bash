@@ -6,8 +6,6 @@ unset BASH_ENV "${!ARM_@}" "${!AZURE_@}" "${!DOCKER_@}" "${!PULUMI_@}" "${!SANDB
 eval "$sandbox_variables"
 builtin cd "$PWD"
 PS1="(sandbox) ${PS1-}"
-# Only a checkout has it.
-. "${BASH_SOURCE%/*}/../../tools/completion.bash" 2>/dev/null
 # So that `pulumi preview` needs no --stack.
 if [ -e "$SANDBOX_PROJECT/Pulumi.dev.yaml" ] && ! pulumi stack --show-name > /dev/null 2>&1; then
     pulumi stack select --create dev

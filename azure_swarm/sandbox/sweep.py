@@ -3,11 +3,10 @@
 This removes the containers, networks and volumes with the sandbox's label, and its
 packet filter. It also deletes the records of resources, the names that deleted ones
 keep, and the accounts of registries, so the next `up` creates all again; keys and
-Pulumi's state stay. SANDBOX_PROJECT, SANDBOX_HOME and SANDBOX_PREFIX select the
+Pulumi's state stay. The project, SANDBOX_HOME and SANDBOX_PREFIX select the
 sandbox. Each removed object is printed.
 """
 
-import argparse
 import asyncio
 import json
 import os
@@ -114,13 +113,3 @@ def run_for(project: pathlib.Path) -> int:
         print(error, file=sys.stderr)
         return 1
     return 0
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser(
-        prog="python -m sandbox.sweep",
-        description=__doc__,
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-    )
-    parser.parse_args()
-    sys.exit(run_for(environment.find_project()))

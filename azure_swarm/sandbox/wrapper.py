@@ -306,11 +306,10 @@ def require_own_state(place: home.Home) -> None:
     if not place.is_backend(os.environ):
         url = os.environ.get("PULUMI_BACKEND_URL", "")
         program = hints.current().program
-        opener = "sandbox/run" if program == hints.MAKE else f"{program} sandbox"
         sys.exit(
             f"azure-swarm: PULUMI_BACKEND_URL must point to the sandbox in {place.folder}; "
             f"got '{url}'. Your shell's startup files may have changed it. "
-            f"Exit this shell, and run {opener} without a command."
+            f"Exit this shell, and run {program} sandbox without a command."
         )
 
 

@@ -43,17 +43,12 @@ class Place:
     """The id of the hosts' subnet."""
     interface_group_id: pulumi.Output[str] | None = None
     """The id of the NSG to attach to each network interface; only set for an existing subnet."""
-    way_out: pulumi.Output[str] | None = None
-    """The former name of `outbound_ip`."""
+    outbound_ip: pulumi.Output[str] | None = None
+    """The hosts' outbound public IP address, or None if the cluster uses an existing subnet."""
     operators: Mapping[str, Sequence[str]] | None = None
     """Each operator's SSH public keys, or None if operators have never been configured."""
     assumed_range: str = ""
     """The IP range that the NSG's rules assume for an existing subnet; otherwise empty."""
-
-    @property
-    def outbound_ip(self) -> pulumi.Output[str] | None:
-        """The hosts' outbound public IP address, or None if the cluster uses an existing subnet."""
-        return self.way_out
 
 
 @runtime_checkable
@@ -177,7 +172,3 @@ def keep_known(
     fixed = sdk.FixedOutput(f"{name}-known", args, opts)
     # Also depend on the owner, because a generated ARM template has no `FixedOutput` to wait for.
     return make_dependent(fixed.value, owner.id)
-
-
-# The former name, kept so that existing imports work.
-wait_for_door = wait_for_temporary_rule

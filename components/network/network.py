@@ -213,7 +213,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             opts=self._options,
         )
         self._vnet_name = vnet.name
-        way_out = public_address.create(
+        outbound_ip = public_address.create(
             f"{self._name}-nat-ip",
             place,
             self._options,
@@ -224,7 +224,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             location=place.location,
             nat_gateway_name=names.make_local_name(f"{self._name}-nat", place.group),
             sku={"name": "Standard"},
-            public_ip_addresses=[{"id": way_out.id}],
+            public_ip_addresses=[{"id": outbound_ip.id}],
             idle_timeout_in_minutes=4,
             opts=self._options,
         )
@@ -244,7 +244,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             place,
             subnet_id=self._subnet.id,
             interface_group_id=None,
-            way_out=public_address.keep_known(way_out, self),
+            outbound_ip=public_address.keep_known(outbound_ip, self),
         )
 
     def _find_subnet_key(self) -> str:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pulumi
 
-from azure_swarm import compose, defaults, hints, plugins, program_runs, wording
+from azure_swarm import compose, defaults, plugins, program_runs, wording
 from azure_swarm.components import notes, stack_hints
 from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import env_sources
@@ -77,6 +77,4 @@ def make_check_command(project: compose.Project) -> str:
         words += ["--variables", env_sources.show(settings)]
     if given.allow_outside:
         words.append("--allow-outside")
-    # The Makefile has no target for this command.
-    program = hints.SCRIPT if commands.program == hints.MAKE else commands.program
-    return f"{program} compose check {shlex.join(words)}"
+    return f"{commands.program} compose check {shlex.join(words)}"

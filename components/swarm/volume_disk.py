@@ -19,8 +19,6 @@ from azure_swarm.providers.swarm import sdk
 
 # The zone-redundant variant of each disk type, which Azure replicates across three zones.
 _ZONE_REDUNDANT = {"StandardSSD_LRS": "StandardSSD_ZRS", "Premium_LRS": "Premium_ZRS"}
-# Programs of 0.4.0 import this function from here.
-put_on_disk = disk_volumes.put_on_disk
 
 
 def plan_disk(
@@ -28,7 +26,7 @@ def plan_disk(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
 ) -> tuple[Sequence[plans.HostPlan], dict[str, list[str]]]:
-    """Choose the storage host and put eligible volumes on the data disk with `put_on_disk`.
+    """Choose the storage host and put eligible volumes on the data disk.
 
     Return the hosts, and the disk's volumes by service. If the disk needs a host and no
     host has the `storage` label, the first host is labelled. However, if there is no disk
@@ -37,10 +35,10 @@ def plan_disk(
     exists = bool(last_update.find_disk_gib(name) or _list_lost(name))
     is_chosen = any(homes.STORAGE_LABEL in host.labels for host in hosts)
     if is_chosen or (storage.has_used_hosts(models) and not exists):
-        return hosts, put_on_disk(models, hosts)
+        return hosts, disk_volumes.put_on_disk(models, hosts)
 
     labelled = [disk_volumes.add_label(hosts[0], homes.STORAGE_LABEL), *hosts[1:]]
-    on_disk = put_on_disk(models, labelled)
+    on_disk = disk_volumes.put_on_disk(models, labelled)
     return labelled if on_disk or exists else hosts, on_disk
 
 

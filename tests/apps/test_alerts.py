@@ -7,7 +7,9 @@ from tests import checkout
 
 
 def test_each_alert_is_set_off():
-    subprocess.run([checkout.ROOT / "sandbox/images/monitoring/build"], check=True)
+    subprocess.run(
+        [checkout.ROOT / "azure_swarm/sandbox/images/monitoring/build"], check=True
+    )
     dockerfile = (checkout.ROOT / "stacks/monitoring/Dockerfile").read_text()
     image = re.findall(r"^FROM (\S+) AS prometheus$", dockerfile, re.MULTILINE)[0]
 

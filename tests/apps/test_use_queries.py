@@ -1,4 +1,4 @@
-"""What `make fit` asks Prometheus, with Prometheus's own tests."""
+"""What `fit` asks Prometheus, with Prometheus's own tests."""
 
 import re
 import subprocess
@@ -47,7 +47,9 @@ def make_check(query, answer):
 
 
 def test_the_queries_give_the_percentile_the_peak_and_the_time_of_14_days(tmp_path):
-    subprocess.run([checkout.ROOT / "sandbox/images/monitoring/build"], check=True)
+    subprocess.run(
+        [checkout.ROOT / "azure_swarm/sandbox/images/monitoring/build"], check=True
+    )
     dockerfile = (checkout.ROOT / "stacks/monitoring/Dockerfile").read_text()
     image = re.findall(r"^FROM (\S+) AS prometheus$", dockerfile, re.MULTILINE)[0]
     queries = measurement.make_queries(["web", "new"])

@@ -90,7 +90,7 @@ def _create(
 
 def _up(dev: Environment, *arguments: str) -> float:
     words = ["up", "--yes", "--skip-preview", *arguments, "--stack", dev.stack]
-    command = ["sandbox/run", "pulumi", *words, "--non-interactive"]
+    command = [environment.COMMAND, "sandbox", "pulumi", *words, "--non-interactive"]
     # Without it, there is no --event-log.
     variables = {**dev.variables, "PULUMI_DEBUG_COMMANDS": "true"}
     return commands.run(command, dev.folder, variables).seconds

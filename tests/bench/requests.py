@@ -38,7 +38,7 @@ def open_scene(bench: Bench) -> Iterator[Scene]:
     folder.mkdir()
     with with_requests.create(folder, f"{bench.prefix}-requests") as env:
         commands.log("Deploying a site")
-        env.make("up")
+        env.run("up")
         yield Scene(env, 3 * bench.runs)
 
 

@@ -43,7 +43,9 @@ def list_build_arguments(target, **arguments):
 
 @functools.cache
 def build_image(target):
-    subprocess.run([checkout.ROOT / "sandbox/images/sites/build"], check=True)
+    subprocess.run(
+        [checkout.ROOT / "azure_swarm/sandbox/images/sites/build"], check=True
+    )
     arguments = {"IN_SANDBOX": "yes"} if target == "proxy" else {}
     return docker(*list_build_arguments(target, **arguments))
 

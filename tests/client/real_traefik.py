@@ -41,7 +41,9 @@ def serve():
 
 
 def build_image():
-    subprocess.run([checkout.ROOT / "sandbox/images/sites/build"], check=True)
+    subprocess.run(
+        [checkout.ROOT / "azure_swarm/sandbox/images/sites/build"], check=True
+    )
 
 
 @contextlib.contextmanager

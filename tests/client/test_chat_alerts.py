@@ -33,7 +33,9 @@ def network():
 @pytest.fixture(scope="module")
 def server(network, tmp_path_factory):
     """The chats, after Alertmanager has received an alert."""
-    subprocess.run([checkout.ROOT / "sandbox/images/monitoring/build"], check=True)
+    subprocess.run(
+        [checkout.ROOT / "azure_swarm/sandbox/images/monitoring/build"], check=True
+    )
     dockerfile = (checkout.ROOT / "stacks/monitoring/Dockerfile").read_text()
     image = dockerfile.partition(" AS alertmanager")[0].split()[-1]
 

@@ -34,7 +34,7 @@ def _find_fault(seed, load, file):
 
 
 def _load_settings(folder):
-    """Load the settings as `make up` does: first the tools read the file, then the
+    """Load the settings as `up` does: first the tools read the file, then the
     program what Pulumi passes to it.
     """
     values = settings_files.read_all("dev", folder)

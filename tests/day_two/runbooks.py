@@ -6,10 +6,8 @@ import re
 from tests import manual
 from tests.e2e import environment
 
-# A checkout has not installed the command.
-_AZURE_SWARM = (
-    'azure-swarm() { .venv/bin/python -m azure_swarm "$1" -s "$STACK" "${@:2}"; }\n'
-)
+# A checkout does not have the command on PATH.
+_AZURE_SWARM = 'azure-swarm() { ./azure-swarm "$1" -s "$STACK" "${@:2}"; }\n'
 # The manual's example is another application.
 _NAMES = {"notes_db": "shop_store", "notes_data": "shop_data"}
 
@@ -32,8 +30,8 @@ def follow(env: environment.Environment, section: str) -> None:
 
 
 def follow_doctor(env: environment.Environment, problem: str, **values: str) -> None:
-    """Run the command that `make doctor` prints for a problem."""
-    output = env.make("doctor", "JSON=1", check=False)
+    """Run the command that `doctor` prints for a problem."""
+    output = env.run("doctor", "--json", check=False)
     findings = json.JSONDecoder().raw_decode(output[output.index("{") :])[0]["findings"]
     commands = [
         finding["command"] for finding in findings if problem in finding["what"]

@@ -52,12 +52,12 @@ class Scenarios:
         if self.failed:
             self._restore()
             self.configure(**wanted)
-            self.env.make("refresh")
-            self.env.make("up")
+            self.env.run("refresh")
+            self.env.run("up")
             self.failed = False
         elif self.settings != wanted:
             self.configure(**wanted)
-            self.env.make("up")
+            self.env.run("up")
         waiting.wait_for(self._has_store, 60, "the store runs where its data is")
 
     def _has_store(self) -> bool:

@@ -33,7 +33,7 @@ ALLOWED: Mapping[str, str] = {
     "the single manager's replacement killed once the new one is a manager, and taken back": "0",
     "a service with one replica, start-first, its node drained": "0",
     "a worker's machine lost, then refresh and up": _NOTICED,
-    "a worker leaves the swarm by hand, then what `make doctor` says": _NOTICED,
+    "a worker leaves the swarm by hand, then what `doctor` says": _NOTICED,
     "the edge proxy itself gets a new image (global, stop-first), one node at a time": "0",
     "one of three managers killed, then refresh and up": "0",
     "two of three managers killed (tasks on workers), up refused, "

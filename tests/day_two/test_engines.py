@@ -20,17 +20,17 @@ def _assert_engine(scenarios, engine):
 def test_nothing_is_left_to_change_or_to_mend(scenarios):
     scenarios.settle()
 
-    scenarios.env.make("refresh")
+    scenarios.env.run("refresh")
 
     _assert_engine(scenarios, engines.choose())
     assert scenarios.env.changes() == {}
-    scenarios.env.make("doctor")
+    scenarios.env.run("doctor")
 
 
 def test_the_audit_finds_only_what_the_second_application_lacks(scenarios):
     scenarios.settle()
 
-    output = scenarios.env.make("audit", check=False)
+    output = scenarios.env.run("audit", check=False)
 
     # Limits of memory, CPU and processes, and a read-only file system.
     assert re.findall(r"(?m)^([\d.]+) fail:", output) == [

@@ -104,8 +104,8 @@ def test_a_new_manager_dies_while_it_joins(scenarios):
             run.wait_for_output(f"manager-1-{generation}-ready created")
             environment.docker("rm", "--force", env.find("manager-1"))
             code, _ = run.finish()
-        env.make("refresh")
-        env.make("up")
+        env.run("refresh")
+        env.run("up")
 
     assert code != 0
     assert tally.failures == []
@@ -138,8 +138,8 @@ def test_all_three_managers_are_replaced_in_one_up(scenarios, version):
 def test_one_of_three_managers_is_lost(scenarios):
     def change():
         environment.docker("rm", "--force", scenarios.env.find("manager-1"))
-        scenarios.env.make("refresh")
-        scenarios.env.make("up")
+        scenarios.env.run("refresh")
+        scenarios.env.run("up")
 
     scenarios.settle(managers=3)
 
@@ -187,11 +187,11 @@ def test_three_managers_sleep_for_months_and_the_documented_recovery_works(
     env.configure(autolock=autolock)
     env.up()
     env.expire_certificates()
-    env.make("sleep")
-    env.make("wake", check=False)
+    env.run("sleep")
+    env.run("wake", check=False)
 
     runbooks.follow_doctor(env, "has lost its quorum")
-    env.make("up")
+    env.run("up")
 
     assert scenarios.list_nodes() == scenarios.list_hosts()
     env.clear("autolock")
@@ -210,8 +210,8 @@ def test_a_manager_is_locked_for_good(scenarios):
             "exec", env.find("manager-1"), "systemctl", "restart", "docker"
         )
         runbooks.run(env, "azure-swarm ssh manager-1 -- docker swarm leave --force")
-        env.make("refresh")
-        env.make("up")
+        env.run("refresh")
+        env.run("up")
 
     assert tally.failures == []
     assert scenarios.list_nodes() == scenarios.list_hosts()
@@ -237,8 +237,8 @@ def test_a_worker_is_lost(scenarios):
     with scenarios.under_load("a worker's machine lost, then refresh and up") as tally:
         killed = time.monotonic()
         environment.docker("rm", "--force", scenarios.env.find("worker-1"))
-        scenarios.env.make("refresh")
-        scenarios.env.make("up")
+        scenarios.env.run("refresh")
+        scenarios.env.run("up")
 
     assert [
         when - killed for when in tally.lost_at if when - killed > NOTICED_SECONDS
@@ -251,7 +251,7 @@ def test_a_worker_leaves_by_hand(scenarios):
     env = scenarios.env
 
     with scenarios.under_load(
-        "a worker leaves the swarm by hand, then what `make doctor` says"
+        "a worker leaves the swarm by hand, then what `doctor` says"
     ) as tally:
         left = time.monotonic()
         environment.docker("exec", env.find("worker-1"), "docker", "swarm", "leave")

@@ -58,8 +58,8 @@ def test_an_up_that_was_killed_at_any_moment_can_continue(scenarios):
     ) as tally:
         while killer.kills < KILLS:
             killer.change_and_kill()
-            env.make("refresh")
-            env.make("up")
+            env.run("refresh")
+            env.run("up")
             _check_swarm(scenarios, swarm_id)
 
     assert_lossless(tally)
@@ -95,7 +95,7 @@ def test_the_replacement_of_the_only_manager_is_killed_and_taken_back(
         with env.running_up():
             waiting.wait_for(is_time, 240, f"the new manager is {moment}")
         env.clear("managerSize")
-        env.make("up")
+        env.run("up")
 
     assert_lossless(tally)
     assert quorum.lost == []
@@ -189,7 +189,7 @@ def test_the_vpn_is_lost_for_a_minute_while_managers_are_replaced(scenarios, ver
             with mishaps.cut_network(env):
                 run.wait_at_most(VPN_SECONDS)
             run.finish()
-        env.make("up")
+        env.run("up")
 
     assert tally.list_lost_beside_store() == []
     assert quorum.lost == []
@@ -211,9 +211,9 @@ def test_the_only_manager_restarts_during_a_refresh(scenarios, version):
         "the engine of the only manager restarts during a refresh, then every host replaced"
     ):
         with mishaps.stop_engine(env, "manager-0"):
-            env.make("refresh", check=False)
+            env.run("refresh", check=False)
         env.configure(hostImage=version)
-        env.make("up")
+        env.run("up")
 
     _check_swarm(scenarios, swarm_id)
     env.up("--expect-no-changes")
@@ -228,9 +228,9 @@ def test_all_resources_are_moved_into_a_component(scenarios):
         "all resources moved into a component, up refused, then taken back"
     ) as tally:
         env.edit(PROGRAM, lambda text: text.replace(DECLARED, MOVED))
-        output = env.make("up", check=False)
+        output = env.run("up", check=False)
         env.edit(PROGRAM, lambda text: text.replace(MOVED, DECLARED))
-        env.make("up")
+        env.run("up")
 
     assert_lossless(tally)
     assert "aliases" in output

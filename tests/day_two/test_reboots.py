@@ -28,7 +28,7 @@ def test_every_host_that_needs_a_restart_is_restarted(scenarios):
         environment.docker("exec", name, "touch", "/var/run/reboot-required")
 
     with scenarios.under_load("every host restarted, one at a time, drained") as tally:
-        scenarios.env.make("reboot")
+        scenarios.env.run("reboot")
 
     assert tally.list_lost_beside_store() == []
     # The store is down only during the boot, so no client reaches the timeout twice.
@@ -42,7 +42,7 @@ def test_no_other_host_is_restarted(scenarios):
     scenarios.settle()
     before = list_boots(scenarios.env)
 
-    output = scenarios.env.make("reboot")
+    output = scenarios.env.run("reboot")
 
     assert "No host needs a restart." in output
     assert list_boots(scenarios.env) == before

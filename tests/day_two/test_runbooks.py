@@ -22,8 +22,8 @@ def session(tmp_path_factory):
     folder = pathlib.Path(tmp_path_factory.mktemp("runbooks"))
     with create(folder, "azsw-runbooks", "10.126.0.0/16", "prod") as scenarios:
         yield scenarios
-        # A failed test may leave protected hosts, which `make down` keeps.
-        scenarios.env.shell(".venv/bin/python -m sandbox.sweep")
+        # A failed test may leave protected hosts, which `down` keeps.
+        scenarios.env.shell("./azure-swarm sweep")
 
 
 def list_others(tally, since=0):
@@ -48,7 +48,7 @@ def test_every_host_is_replaced_and_the_volume_moves(scenarios, version):
     with scenarios.under_load(
         "runbook: every host replaced, the volume moved"
     ) as tally:
-        env.make("up")
+        env.run("up")
 
     assert list_others(tally) == []
     assert env.count_orders() == orders
@@ -67,8 +67,8 @@ def test_data_outlives_a_lost_host(scenarios):
     ) as tally:
         lost = time.monotonic()
         mishaps.delete_machine(env, "worker-0")
-        env.make("refresh")
-        env.make("up")
+        env.run("refresh")
+        env.run("up")
 
     assert list_others(tally, since=lost + NOTICED_SECONDS) == []
     assert env.count_orders() == orders
@@ -130,7 +130,7 @@ def test_a_lost_jump_host_is_replaced(scenarios):
     before = env.swarm_id(), scenarios.list_nodes()
     environment.docker("rm", "--force", "--volumes", env.find("net-jump"))
 
-    diagnosis = env.make("doctor", check=False)
+    diagnosis = env.run("doctor", check=False)
     scenarios.lossless("runbook: jump host lost", replace)
 
     assert "is deleted" in diagnosis
@@ -146,11 +146,11 @@ def test_releases_are_rolled_back(scenarios):
 
     def roll_back():
         env.shell("git revert HEAD")
-        env.make("up")
+        env.run("up")
         assert read_last_lines() == {first}
         env.shell("git checkout HEAD~1")
-        env.make("preview")
-        env.make("up")
+        env.run("preview")
+        env.run("up")
         assert read_last_lines() == {second}
 
     scenarios.settle(workers=3)
@@ -165,7 +165,7 @@ def test_releases_are_rolled_back(scenarios):
     )
     env.edit(PAGE, lambda text: f"{text}\n{second}\n")
     env.shell("git commit --quiet --all --message 'Second release'")
-    env.make("up")
+    env.run("up")
     assert read_last_lines() == {second}
 
     scenarios.lossless("runbook: an application and the program rolled back", roll_back)
@@ -229,9 +229,12 @@ def test_an_external_secret_is_created(scenarios):
 def test_ci_finds_no_difference_after_a_killed_up(scenarios):
     def run_workflow():
         env.shell("pulumi cancel -s prod")
-        env.shell("make preview up refresh")
+        env.run("preview")
+        env.run("up")
+        env.run("refresh")
         env.shell("pulumi preview --expect-no-changes -s prod")
-        env.shell("make doctor drift JSON=1")
+        env.run_json("doctor")
+        env.run_json("drift")
 
     scenarios.settle(workers=3)
     env = scenarios.env
@@ -267,7 +270,7 @@ def test_prod_is_destroyed_only_without_protection(scenarios):
     env = scenarios.env
     before = sorted(env.containers())
 
-    env.make("down", check=False)
+    env.run("down", check=False)
     kept = sorted(env.containers())
     runbooks.follow(env, "docs/operations.md#delete-an-environment")
 

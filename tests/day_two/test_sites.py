@@ -30,12 +30,12 @@ def env(tmp_path_factory):
         patch.setenv("SANDBOX_CERTIFICATE_SECONDS", str(LIFETIME))
         with with_sites.create(folder, "azsw-day2-sites", settings) as created:
             created.pulumi("config", "rm", "--path", "applications[1]")
-            created.make("up")
+            created.run("up")
             created.pulumi(
                 "config", "set", "--path", "applications[1]", f"chat={CHAT_FILE}"
             )
             created.configure(sites=True)
-            created.make("up")
+            created.run("up")
             yield created
 
 
@@ -109,7 +109,7 @@ def test_a_site_is_added_while_a_websocket_is_open(env):
         with_sites.open_chat(env, env.address) as say,
     ):
         env.edit(CHAT_FILE, lambda text: text.replace("`)", f"`) || Host(`{other}`)"))
-        env.make("up")
+        env.run("up")
 
         assert with_sites.read_serial(env, env.address, other)
         assert say("still here") == "still here"
@@ -137,7 +137,7 @@ def test_the_proxies_are_restarted(env):
     before = list_proxies(env)
 
     with lossless(env, "every proxy restarted, one at a time"):
-        env.make("restart", "SERVICE=sites_proxy")
+        env.run("restart", "sites_proxy")
 
     assert before.isdisjoint(list_proxies(env))
 
@@ -147,7 +147,7 @@ def test_every_host_is_replaced(env):
 
     with lossless(env, "every host replaced, also that of the certificates"):
         env.configure(hostImage="Debian:debian-13:13-gen2:0.20260101.1")
-        env.make("up")
+        env.run("up")
 
     assert before.isdisjoint(node["name"] for node in env.outputs["nodes"])
 
@@ -166,7 +166,7 @@ def test_the_volume_is_lost_while_the_authority_is_away(env):
             environment.docker(
                 "exec", host, "find", folder, "-mindepth", "1", "-delete"
             )
-            env.make("restart", "SERVICE=sites_certificates")
+            env.run("restart", "sites_certificates")
             assert read_serials(env, env.address) == serials
         finally:
             environment.docker("unpause", authority)
@@ -179,7 +179,7 @@ def test_every_host_is_restarted(env):
         environment.docker("exec", name, "touch", "/var/run/reboot-required")
 
     with lossless(env, "every host restarted, also that of the certificates"):
-        env.make("reboot")
+        env.run("reboot")
 
     after = list_boots(env)
     assert [name for name in before if after[name] == before[name]] == []
@@ -188,22 +188,22 @@ def test_every_host_is_restarted(env):
 def test_the_host_of_the_certificates_is_lost(env):
     # A restart leaves the tasks on few hosts, and those must not all be on this one.
     for service in ("shop_web", "chat_pages"):
-        env.make("restart", f"SERVICE={service}")
+        env.run("restart", service)
     wait_for_new_certificates(env)
     scenario = "the host of the certificates lost, then refresh and up"
 
     with lossless(env, scenario, after=NOTICED_SECONDS):
         mishaps.delete_machine(env, "worker-0")
-        env.make("refresh")
-        env.make("up")
+        env.run("refresh")
+        env.run("up")
 
     assert len(list_proxies(env)) == 3
 
 
 def test_the_sites_are_back_after_a_sleep(env):
-    env.make("sleep")
+    env.run("sleep")
 
-    assert f"https://{SHOP}" in env.make("wake")
+    assert f"https://{SHOP}" in env.run("wake")
 
 
 @pytest.mark.independent
@@ -212,7 +212,7 @@ def test_without_sites_the_shop_is_on_port_80_again(env):
     env.pulumi("config", "rm", "--path", "applications[1]")
     env.clear("sites")
 
-    env.make("up")
+    env.run("up")
 
     with urllib.request.urlopen(f"http://{address}/api/where", timeout=30) as answer:
         assert answer.headers["X-Shop-Edge"]

@@ -13,7 +13,7 @@ def test_destroy_succeeds_while_hosts_are_gone(scenarios):
     environment.docker("rm", "--force", "--volumes", env.find("manager-0"))
     began = time.monotonic()
 
-    env.make("down")
+    env.run("down")
 
     scenarios.keep(
         "destroy while hosts are gone",

@@ -51,7 +51,7 @@ class Ledger:
     def back_up(self):
         """Take a backup, and write more. Only rows that are confirmed from now on may be lost."""
         self._backed_up = writer.read_rows(self.client.address)
-        self.env.make("backup")
+        self.env.run("backup")
         self.client.wait_for_more()
 
 
@@ -72,8 +72,8 @@ def ledger(tmp_path_factory):
             "ledger=examples/ledger/compose.yaml",
         )
         try:
-            env.make("up")
+            env.run("up")
             yield Ledger(env)
         finally:
-            # `make down` keeps what is protected, and the backups.
-            env.shell("sandbox/run .venv/bin/python -m sandbox.sweep")
+            # `down` keeps what is protected, and the backups.
+            env.shell("./azure-swarm sweep")

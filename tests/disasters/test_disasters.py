@@ -46,7 +46,7 @@ def test_every_worker_is_replaced(ledger):
     env.configure(workerSize="Standard_D8as_v5")
 
     with ledger.survives("every worker replaced"):
-        env.make("up")
+        env.run("up")
 
     assert workers.isdisjoint(env.containers())
 
@@ -71,8 +71,8 @@ def test_the_host_with_the_data_is_lost(ledger):
 
     with ledger.survives("the host with the data lost"):
         mishaps.delete_machine(env, host)
-        env.make("refresh")
-        env.make("up")
+        env.run("refresh")
+        env.run("up")
 
 
 def test_the_disk_is_full(ledger):
@@ -101,7 +101,7 @@ def test_a_volume_is_deleted_and_restored(ledger):
         deletion = f"until rm -rf {disk.FOLDER}/{VOLUME}; do :; done"
         environment.docker("exec", f"{env.prefix}-{host}", "sh", "-c", deletion)
         ledger.client.wait_for_silence()
-        env.make("restore", f"VOLUME={VOLUME}")
+        env.run("restore", VOLUME)
 
 
 def test_all_managers_are_lost(ledger):
@@ -111,10 +111,10 @@ def test_all_managers_are_lost(ledger):
     with ledger.survives("all managers lost"):
         for number in range(3):
             mishaps.delete_machine(env, f"manager-{number}")
-        env.make("refresh", "FORCE=1")
+        env.run("refresh", "--force")
         for worker in ("worker-0", "worker-1"):
-            env.make("ssh", f"HOST={worker}", "CMD=docker swarm leave")
-        env.make("up", "KEEP_IMAGES=1")
+            env.run("ssh", worker, "--", "docker swarm leave")
+        env.run("up", "--keep-images")
 
     assert env.swarm_id() != swarm_id
 
@@ -122,16 +122,16 @@ def test_all_managers_are_lost(ledger):
 def test_a_new_environment_begins_with_a_snapshot(ledger):
     env = ledger.env
     env.configure(protect=False, lock=False)
-    env.make("up")
+    env.run("up")
 
     with ledger.survives("the environment destroyed, and a new one from a snapshot"):
         ledger.back_up()
-        env.make("down")
+        env.run("down")
         assert env.containers() == []
-        newest = env.make_json("backups")[0]
+        newest = env.run_json("backups")[0]
         env.pulumi("stack", "init")
         env.configure(storageSource=newest["id"], protect=True, lock=True)
-        env.make("up")
+        env.run("up")
 
 
 def test_an_attachment_fails(ledger):
@@ -141,8 +141,8 @@ def test_an_attachment_fails(ledger):
     set_fault(env, topology.DISK, "", disks.Fault.ATTACHMENT)
 
     with ledger.survives("an attachment of the disk failed"):
-        assert "AcquireDiskLeaseFailed" in env.make("up", check=False)
-        env.make("up")
+        assert "AcquireDiskLeaseFailed" in env.run("up", check=False)
+        env.run("up")
 
     assert get_host(find_machine(env)) == other
 
@@ -157,7 +157,7 @@ def test_the_host_with_the_data_hangs(ledger):
         environment.docker("pause", container)
         wait_until_down(env, machine)
         env.pulumi("config", "set", "--path", setting, "Standard_D4s_v5")
-        env.make("up")
+        env.run("up")
 
     assert container not in env.containers()
     assert get_host(find_machine(env)) == get_host(machine)
@@ -174,6 +174,6 @@ def test_the_zone_with_the_data_is_lost(ledger):
         environment.docker("kill", f"{env.prefix}-{machine}")
         wait_until_down(env, machine)
         env.configure(storageHost=other)
-        env.make("up")
+        env.run("up")
 
     assert get_host(find_machine(env)) == other

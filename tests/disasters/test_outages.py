@@ -131,7 +131,9 @@ class Prod:
 
 @pytest.fixture(scope="module")
 def prod(tmp_path_factory):
-    subprocess.run([checkout.ROOT / "sandbox/images/monitoring/build"], check=True)
+    subprocess.run(
+        [checkout.ROOT / "azure_swarm/sandbox/images/monitoring/build"], check=True
+    )
     folder = tmp_path_factory.mktemp("outages")
     with (
         webhook.listen() as hook,

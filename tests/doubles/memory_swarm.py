@@ -64,7 +64,7 @@ class Machine:
     journal: str = ""
     leaving_since: float | None = None
     restarting: bool = False
-    """Whether `make reboot` has marked it."""
+    """Whether `reboot` has marked it."""
     cloud_init: str = '{"status": "done", "errors": []}'
     installation_log: str = ""
     repetition_log: str = ""

@@ -20,6 +20,7 @@ from azure_swarm.sandbox import home
 from tests import certificates, checkout, engines, load, waiting
 
 CHECKOUT = checkout.ROOT
+COMMAND = "./azure-swarm"
 # Until a command counts as hung. Beside other tests, a first `up` has taken ten minutes.
 SECONDS = 1200.0
 AZURE_SECONDS = 3600.0
@@ -44,25 +45,37 @@ class Environment:
         sandbox = {"SANDBOX_HOME": str(self.state), "SANDBOX_PREFIX": self.prefix}
         return {**os.environ, **sandbox}
 
-    def make(self, *arguments: str, check: bool = True) -> str:
-        """Run `make …` and return its output."""
-        return self._run(self._call_make(arguments), check)
+    def run(self, *words: str, check: bool = True) -> str:
+        """Run `./azure-swarm …` on this stack, and return its output."""
+        return self._run(self.spell(*words), check)
 
-    def make_json(self, target: str) -> Any:
-        """Run `make … JSON=1` and return its result, without the progress on stderr."""
-        return self._read(self._call_make([target, "JSON=1"]))
+    def run_json(self, name: str) -> Any:
+        """Run a command with `--json`, and return its result without the progress."""
+        return self._read(self.spell(name, "--json"))
 
-    def _call_make(self, arguments: Iterable[str]) -> list[str]:
+    def spell(self, name: str, *words: str) -> list[str]:
+        """Return the command line of `./azure-swarm …` for this stack."""
+        return [COMMAND, name, f"--stack={self.stack}", f"--cloud={self.cloud}", *words]
+
+    def make(self, target: str, check: bool = True) -> str:
+        """Run `make up` or `make down`, and return its output."""
+        return self._run(self._call_make(target), check)
+
+    def _call_make(self, *words: str) -> list[str]:
         where = [f"STACK={self.stack}", f"CLOUD={self.cloud}"]
-        return ["make", "--no-print-directory", *arguments, *where]
+        return ["make", "--no-print-directory", *words, *where]
 
     def pulumi(self, *arguments: str, check: bool = True) -> str:
-        """Run `sandbox/run pulumi … --stack …` and return its output."""
+        """Run plain `pulumi … --stack …` and return its output."""
         return self._run(self._make_command(arguments), check)
 
     def _make_command(self, arguments: Iterable[str]) -> list[str]:
-        run = ["sandbox/run"] if self.cloud == "sandbox" else []
+        run = self._sandbox if self.cloud == "sandbox" else []
         return [*run, "pulumi", *arguments, "--stack", self.stack, "--non-interactive"]
+
+    @property
+    def _sandbox(self) -> list[str]:
+        return [COMMAND, "sandbox"]
 
     @property
     def _seconds(self) -> float:
@@ -86,7 +99,7 @@ class Environment:
             [
                 "env",
                 *variables,
-                "sandbox/run",
+                *self._sandbox,
                 "bash",
                 "-eo",
                 "pipefail",
@@ -319,7 +332,7 @@ class Environment:
             docker("update", "--cpu-shares=1024", *self.containers())
 
     def kill_up(self, seconds: float) -> bool:
-        """Start `make up` and kill it with all its processes after some seconds.
+        """Start `up` and kill it with all its processes after some seconds.
 
         False if it ended before that.
         """
@@ -329,12 +342,12 @@ class Environment:
 
     @contextlib.contextmanager
     def running_up(self) -> Iterator[Run]:
-        """Start `make up`. If it still runs at the end, kill it with all its processes."""
+        """Start `up`. If it still runs at the end, kill it with all its processes."""
         log = self.folder.parent / "running-up.log"
         with log.open("w") as output:
             process = subprocess.Popen(
                 # Tests wait for progress messages, which the summary shows only rarely.
-                self._as_user(self._call_make(["up", "VERBOSE=1"])),
+                self._as_user(self.spell("up", "--verbose")),
                 cwd=self.folder,
                 env=self.variables,
                 stdout=output,
@@ -436,7 +449,7 @@ def create(
         environment.configure(**settings)
         yield environment
     finally:
-        environment.make("down", check=False)
+        environment.run("down", check=False)
         sweep(environment)
 
 

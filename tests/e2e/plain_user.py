@@ -18,6 +18,8 @@ from tests.e2e import environment
 NAME = "plain"
 UID = 47110
 CHECKOUT = "azure-swarm"
+# The command finds its project from any folder of the checkout.
+COMMAND = f"env --chdir={CHECKOUT}/docs ../azure-swarm"
 # What a new user has on Debian.
 PATH = "/usr/local/bin:/usr/bin:/bin"
 # The commands that need root.
@@ -48,12 +50,9 @@ class PlainUser:
         )
         return done.stdout
 
-    def make(self, *arguments: str, text: str = "") -> str:
-        """Run make for the checkout."""
-        return self.run(
-            shlex.join(["make", "--no-print-directory", "-C", CHECKOUT, *arguments]),
-            text,
-        )
+    def command(self, *words: str, text: str = "") -> str:
+        """Run a command of azure-swarm."""
+        return self.run(f"{COMMAND} {shlex.join(words)}", text)
 
     def follow(self, line: str) -> Generator[str]:
         """Yield the lines that a command writes, and press Ctrl-C when the caller wants no more."""

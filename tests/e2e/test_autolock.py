@@ -51,14 +51,14 @@ def read_key(env):
 
 def assert_doctor_knows(env, *hosts):
     """Check that the doctor finds these locked managers, with the same command for all."""
-    output = env.make("doctor", "JSON=1", check=False)
+    output = env.run("doctor", "--json", check=False)
     findings = json.JSONDecoder().raw_decode(output[output.index("{") :])[0]["findings"]
     commands = [
         finding["command"]
         for finding in findings
         if finding["what"].endswith("is locked.")
     ]
-    assert commands == ["make unlock"] * len(hosts)
+    assert commands == ["./azure-swarm unlock"] * len(hosts)
 
 
 def assert_healthy(env):
@@ -72,11 +72,11 @@ def assert_healthy(env):
 def test_an_up_unlocks_managers_and_shows_no_key(locking, hosts):
     restart_engines(locking, *hosts)
 
-    status = locking.make("status", check=False)
+    status = locking.run("status", check=False)
     assert " is locked" in status
-    assert "\n> make unlock\n" in status
+    assert "\n> ./azure-swarm unlock\n" in status
     assert_doctor_knows(locking, *hosts)
-    shown = locking.pulumi("preview", "--diff") + locking.make("up")
+    shown = locking.pulumi("preview", "--diff") + locking.run("up")
 
     key = read_key(locking)
     files = [
@@ -96,7 +96,7 @@ def test_a_reboot_unlocks_each_manager_before_the_next(locking):
             "exec", locking.find(host), "touch", "/var/run/reboot-required"
         )
 
-    output = locking.make("reboot")
+    output = locking.run("reboot")
 
     assert output.count(": unlocking the swarm (") == len(MANAGERS)
     assert_healthy(locking)
@@ -106,7 +106,7 @@ def test_a_new_key_is_in_the_state_at_once(locking):
     before = read_key(locking)
 
     locking.configure(tokenRotation="2027-01")
-    locking.make("up")
+    locking.run("up")
 
     live = environment.docker(
         "exec", locking.find("manager-0"), "docker", "swarm", "unlock-key", "--quiet"
@@ -116,7 +116,7 @@ def test_a_new_key_is_in_the_state_at_once(locking):
 
 def test_a_key_that_only_people_know_is_asked_for_and_not_lost(locking, tmp_path):
     locking.configure(autolock=False)
-    locking.make("up")
+    locking.run("up")
     locking.swarm_do("swarm", "update", "--autolock")
     key = tmp_path / "key"
     key.write_text(
@@ -133,7 +133,7 @@ def test_a_key_that_only_people_know_is_asked_for_and_not_lost(locking, tmp_path
 
     refusals = [locking.pulumi("preview", check=False), locking.up(check=False)]
     assert_doctor_knows(locking, *MANAGERS)
-    command = ["make", "unlock"]
+    command = locking.spell("unlock")
     variables = locking.variables
     # In a new session it reads the key from its input, as there is no terminal.
     subprocess.run(
@@ -150,6 +150,6 @@ def test_a_key_that_only_people_know_is_asked_for_and_not_lost(locking, tmp_path
         refusal.count("is locked and its key is unknown") > 0 for refusal in refusals
     ] == [True, True]
     assert_healthy(locking)
-    locking.make("refresh")
-    locking.make("up")
+    locking.run("refresh")
+    locking.run("up")
     assert read_key(locking) == ""

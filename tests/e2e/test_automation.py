@@ -29,7 +29,7 @@ def env(tmp_path_factory):
     settings = {"managers": 3, "workers": 0, "addressSpace": "10.143.0.0/16"}
     with environment.create(folder, f"azsw-auto-{os.getpid()}", settings) as created:
         created.pulumi("config", "set", "--path", "applications[0]", f"app={FILE}")
-        created.make("up")
+        created.run("up")
         yield created
 
 
@@ -139,7 +139,7 @@ def test_a_job_runs_once_a_minute_although_the_leader_dies(env):
     runs.wait_for(first + 1)
     environment.docker("start", env.find(leader))
     runs.wait_for(first + 2)
-    output = env.make("up") + env.make("refresh")
+    output = env.run("up") + env.run("refresh")
     changes = env.changes()
     last = int(time.time() // 60) + 1
     runs.wait_for(last)
@@ -165,7 +165,7 @@ def test_up_keeps_a_number_within_the_range(env):
     env.swarm_do("service", "scale", "--detach", "app_idle=3")
     env.edit(FILE, lambda text: text.replace("RELEASE: first", "RELEASE: second"))
 
-    env.make("up")
+    env.run("up")
 
     assert count_replicas(env, "app_idle") == 3
     assert env.changes() == {}
@@ -248,7 +248,7 @@ def test_the_program_goes_with_the_last_label(env):
     idle = "services: {idle: {build: ., command: [sleep, infinity], init: true}}"
     env.edit(FILE, lambda _: idle)
 
-    env.make("up")
+    env.run("up")
 
     traces = "systemctl list-units --all; iptables -S; ls /usr/local/lib/azure-swarm"
     for host in MANAGERS:

@@ -67,7 +67,7 @@ def env(tmp_path_factory, image):
         (env.folder / "notes/db/Dockerfile").write_text(f"FROM {image}\n")
         (env.folder / "notes/compose.yaml").write_text(_COMPOSE)
         env.pulumi("config", "set", "--path", "applications[0]", _APPLICATION)
-        env.make("up")
+        env.run("up")
         yield env
 
 
@@ -101,18 +101,18 @@ def test_version_2_repeats_the_recovery_and_doctor_names_the_start_period(env):
 
     waiting.wait_for(lambda: _count_stopped(env) >= 2, 180, "swarm stops two tasks")
 
-    log = env.make("logs", "SERVICE=notes_db", "TAIL=1000")
+    log = env.run("logs", "notes_db", "--tail=1000")
     starts = re.findall(r"redo starts at (\S+)", log)
     assert len(starts) >= 2
     assert len(set(starts)) == 1
     assert "redo done" not in log
-    assert "'start_period: 10m'" in " ".join(env.make("doctor", check=False).split())
+    assert "'start_period: 10m'" in " ".join(env.run("doctor", check=False).split())
 
 
 def test_version_3_finishes_the_recovery_and_says_what_it_waits_for(env):
     env.configure(defaultsVersion=3)
 
-    output = " ".join(env.make("up").split())
+    output = " ".join(env.run("up").split())
 
     assert "waiting up to 10 min for its health check: 127.0.0.1:5432 - " in output
     assert _query(env, "SELECT count(*) FROM t") == str(_ROWS)

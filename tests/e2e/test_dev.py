@@ -18,7 +18,7 @@ LOST = "requests were lost"
 
 @pytest.fixture(scope="module", autouse=True)
 def first_up(dev):
-    dev.make("up")
+    dev.run("up")
 
 
 def test_an_interrupted_rotation_of_the_registrys_passwords_continues_and_restarts_no_task(
@@ -39,11 +39,11 @@ def test_an_interrupted_rotation_of_the_registrys_passwords_continues_and_restar
             "a new password exists",
         )
 
-    dev.make("up")
+    dev.run("up")
 
     assert list_passwords() == [["password2"], ["password2"]]
     assert dev.list_task_ids() == before
-    dev.make("refresh")
+    dev.run("refresh")
     dev.up("--expect-no-changes")
 
 
@@ -68,9 +68,9 @@ def test_a_release_arrives_although_a_new_host_has_no_capacity(dev, monkeypatch)
     with dev.load() as tally:
         with monkeypatch.context() as azure:
             azure.setenv("SANDBOX_UNAVAILABLE_SIZES", size)
-            output = dev.make("up", check=False)
+            output = dev.run("up", check=False)
         released = {task["Image"] for task in dev.tasks("shop_api")}
-        dev.make("up")
+        dev.run("up")
         grown = dev.swarm("node", "ls")
         dev.configure(workers=2)
         dev.clear("hostSizes")
@@ -105,13 +105,13 @@ def test_a_new_jump_host_changes_nothing_else(dev):
 def test_after_a_sleep_of_months_a_wake_and_an_up_bring_everything_back(dev):
     before = dev.swarm_id()
     dev.expire_certificates()
-    dev.make("sleep")
+    dev.run("sleep")
 
-    output = dev.make("wake", check=False)
-    dev.make("up", "KEEP_IMAGES=1")
+    output = dev.run("wake", check=False)
+    dev.run("up", "--keep-images")
 
     assert (
-        "expired while they were stopped. Run 'make up KEEP_IMAGES=1' to join them"
+        "expired while they were stopped. Run './azure-swarm up --keep-images' to join them"
         in output
     )
     assert dev.swarm_id() == before
@@ -126,8 +126,8 @@ def test_a_lost_machine_is_found_by_refresh_and_replaced(dev):
     )
     environment.docker("rm", "--force", f"{dev.prefix}-{lost}")
 
-    output = dev.make("refresh")
-    dev.make("up")
+    output = dev.run("refresh")
+    dev.run("up")
 
     assert lost in output
     nodes = [(node["Hostname"], node["Status"]) for node in dev.swarm("node", "ls")]
@@ -139,12 +139,12 @@ def test_a_lost_machine_is_found_by_refresh_and_replaced(dev):
 def test_manual_changes_are_found_and_reverted(dev):
     dev.swarm_do("service", "scale", "shop_web=3")
 
-    dev.make("refresh")
+    dev.run("refresh")
 
     assert dev.changes() == {
         "shop_web": {"op": "update", "paths": ["spec.Mode.Replicated.Replicas"]}
     }
-    dev.make("up")
+    dev.run("up")
     assert len(dev.tasks("shop_web")) == 2
 
 
@@ -152,7 +152,7 @@ def test_a_killed_up_can_continue(dev):
     dev.configure(workers=3)
     dev.kill_up(seconds=6)
 
-    dev.make("up")
+    dev.run("up")
 
     nodes = [(node["Hostname"], node["Status"]) for node in dev.swarm("node", "ls")]
     assert sorted(nodes) == sorted(
@@ -180,7 +180,7 @@ def test_an_edit_that_was_killed_and_undone_does_not_stay(dev):
         "examples/shop/compose.yaml", lambda text: text.replace(abandoned, address)
     )
 
-    dev.make("up")
+    dev.run("up")
 
     assert "ABANDONED=yes" not in read_variables()
     dev.up("--expect-no-changes")
@@ -188,13 +188,13 @@ def test_an_edit_that_was_killed_and_undone_does_not_stay(dev):
 
 def test_a_volume_comes_back_from_a_snapshot(dev):
     orders = dev.count_orders("PUT", "orders/customer/first-order")
-    (taken,) = dev.make_json("backup")
+    (taken,) = dev.run_json("backup")
     assert dev.count_orders("PUT", "orders/customer/later-order") == orders + 1
 
-    refused = dev.make("restore", "VOLUME=shop_date", check=False)
-    dev.make("restore", "VOLUME=shop_data", f"FROM={taken['name']}")
+    refused = dev.run("restore", "shop_date", check=False)
+    dev.run("restore", "shop_data", f"--from={taken['name']}")
 
-    assert "VOLUME must be one of shop_data; got 'shop_date'." in refused
+    assert "--volume must be one of shop_data; got 'shop_date'." in refused
     assert dev.count_orders() == orders
-    assert taken["name"] in dev.make("backups")
+    assert taken["name"] in dev.run("backups")
     dev.up("--expect-no-changes")

@@ -21,7 +21,7 @@ from tests.e2e import environment, mishaps, plain_user
 
 SERVICES = ["shop_api", "shop_edge", "shop_store", "shop_web"]
 LOST = "requests were lost"
-SHELL = f"{plain_user.CHECKOUT}/sandbox/run"
+SHELL = f"{plain_user.COMMAND} sandbox"
 
 
 @pytest.fixture(scope="module")
@@ -40,7 +40,7 @@ def first_up(user, dev):
     """The output of the first `make up`, after a change of settings with plain pulumi."""
     user.run(SHELL, "pulumi config set addressSpace 10.93.0.0/16 --stack dev")
     yield dev.make("up")
-    user.make("down")
+    dev.make("down")
 
 
 def test_up_shows_nodes_services_and_an_address_that_answers(dev, first_up):
@@ -54,7 +54,7 @@ def test_up_shows_nodes_services_and_an_address_that_answers(dev, first_up):
         "This update opens TCP port 80 of shop_edge to the whole internet"
     }
     assert "Outputs:" not in first_up
-    assert dev.make("url").strip() == f"http://{dev.address}"
+    assert dev.run("url").strip() == f"http://{dev.address}"
 
 
 def test_the_outputs_describe_the_environment(dev):
@@ -96,10 +96,10 @@ def test_cloud_init_reports_no_error_on_the_hosts(dev):
 
 
 def test_the_status_is_text_or_json_or_refreshed_in_place(user):
-    assert "shop_web.1" in user.make("status")
-    assert json.loads(user.make("status", "JSON=1"))["trouble"] == ""
+    assert "shop_web.1" in user.command("status")
+    assert json.loads(user.command("status", "--json"))["trouble"] == ""
     # `script` gives it a terminal.
-    watch = f"make -C {plain_user.CHECKOUT} status WATCH=1"
+    watch = f"{plain_user.COMMAND} status --watch"
     with contextlib.closing(
         user.follow(f"timeout 300 script --quiet --command '{watch}' /dev/null")
     ) as lines:
@@ -127,29 +127,29 @@ def test_the_page_shows_the_tasks_of_each_host_and_follows_an_up(user):
 
 
 def test_addresses_and_findings_are_printed(user):
-    assert json.loads(user.make("url", "JSON=1")) == {
-        "shop_edge:80": user.make("url").strip()
+    assert json.loads(user.command("url", "--json")) == {
+        "shop_edge:80": user.command("url").strip()
     }
-    assert user.make("doctor") != ""
+    assert user.command("doctor") != ""
 
 
 def test_a_command_runs_on_a_host_or_in_a_container_and_reads_its_input(user):
-    assert user.make("ssh", "HOST=worker-0", "CMD=hostname").startswith("worker-0-")
-    assert user.make("ssh", "HOST=worker-0", "CMD=wc -c", text="four").strip() == "4"
-    assert user.make("exec", "SERVICE=web", "CMD=wc -c", text="four").strip() == "4"
-    # Neither make nor the host expands it.
-    name, same_name = user.make(
-        "exec", "SERVICE=web", "CMD=echo $HOSTNAME && cat /etc/hostname"
+    assert user.command("ssh", "worker-0", "--", "hostname").startswith("worker-0-")
+    assert user.command("ssh", "worker-0", "--", "wc -c", text="four").strip() == "4"
+    assert user.command("exec", "web", "--", "wc -c", text="four").strip() == "4"
+    # The host does not expand it.
+    name, same_name = user.command(
+        "exec", "web", "--", "echo $HOSTNAME && cat /etc/hostname"
     ).split()
     assert name == same_name
 
 
 def test_hosts_are_reached_although_no_name_leads_to_them(user):
-    worker = user.make("ssh", "HOST=worker-0", "CMD=hostname").strip()
+    worker = user.command("ssh", "worker-0", "--", "hostname").strip()
 
     assert (
-        user.make(
-            "ssh", "HOST=manager-0", f"CMD=getent hosts {worker} || echo unknown"
+        user.command(
+            "ssh", "manager-0", "--", f"getent hosts {worker} || echo unknown"
         ).strip()
         == "unknown"
     )
@@ -157,19 +157,16 @@ def test_hosts_are_reached_although_no_name_leads_to_them(user):
 
 def test_logs_are_ordered_by_time_over_all_tasks(user):
     entries = [
-        json.loads(line)
-        for line in user.make("logs", "SERVICE=edge", "JSON=1").splitlines()
+        json.loads(line) for line in user.command("logs", "edge", "--json").splitlines()
     ]
 
     assert entries == sorted(entries, key=lambda entry: str(entry["time"]))
     assert len({entry["host"] for entry in entries}) == 3
-    assert "| " in user.make("logs", "SERVICE=edge")
+    assert "| " in user.command("logs", "edge")
 
 
 def test_a_private_port_of_a_service_answers_here_until_ctrl_c(user):
-    output = user.follow(
-        f"make -C {plain_user.CHECKOUT} forward SERVICE=store PORT=16379:6379"
-    )
+    output = user.follow(f"{plain_user.COMMAND} forward store 16379:6379")
 
     assert any(
         line.startswith("Forwarding 127.0.0.1:16379 to port 6379") for line in output
@@ -183,11 +180,11 @@ def test_a_private_port_of_a_service_answers_here_until_ctrl_c(user):
 
 
 def test_ssh_and_docker_know_the_environment_in_every_folder(user):
-    user.make("ssh-config")
+    user.command("ssh-config")
     assert user.run("ssh manager-0.azure-swarm-dev hostname").startswith("manager-0-")
-    user.make("context-rm")
+    user.command("context-rm")
 
-    user.make("context")
+    user.command("context")
 
     listed = user.run(
         "docker --context azure-swarm-dev service ls --format '{{.Name}}'"
@@ -195,25 +192,25 @@ def test_ssh_and_docker_know_the_environment_in_every_folder(user):
     assert sorted(listed.split()) == SERVICES
     assert user.run("ssh worker-0.azure-swarm-dev hostname").startswith("worker-0-")
 
-    user.make("context-rm")
+    user.command("context-rm")
     assert user.run("docker context ls --format '{{.Name}}'") == "default\n"
     assert list(user.home.glob(".ssh/**/key")) == []
 
 
 def test_bash_completes_the_names_of_services(user):
-    names = user.make("names").splitlines()
+    names = user.command("names").splitlines()
 
     assert {name for name in names if name.startswith("SERVICE=")} == {
         f"SERVICE={name}" for name in SERVICES
     }
-    assert "_azure_swarm" in user.make("completion")
+    assert "_azure_swarm" in user.command("completion", "bash")
 
 
 def test_a_restart_loses_no_request_and_is_no_change(dev):
     before = {task["ID"] for task in dev.tasks("shop_web")}
 
     with dev.load() as tally:
-        dev.make("restart", "SERVICE=web")
+        dev.run("restart", "web")
 
     assert tally.failures == [], LOST
     assert not before & {task["ID"] for task in dev.tasks("shop_web")}
@@ -222,9 +219,9 @@ def test_a_restart_loses_no_request_and_is_no_change(dev):
 
 @pytest.mark.long
 def test_a_refresh_after_a_restart_is_no_change(dev):
-    dev.make("restart", "SERVICE=web")
+    dev.run("restart", "web")
 
-    dev.make("refresh")
+    dev.run("refresh")
 
     assert dev.changes() == {}
 
@@ -243,12 +240,12 @@ def test_plain_pulumi_works_in_the_shell_of_the_sandbox(user):
     )
 
     assert json.loads(output.splitlines()[-1]) == {
-        "shop_edge:80": user.make("url").strip()
+        "shop_edge:80": user.command("url").strip()
     }
 
 
 def test_the_hosts_break_exactly_the_accepted_rules_of_the_audit(dev):
-    output = dev.make("audit", "JSON=1")
+    output = dev.run("audit", "--json")
     rules = json.JSONDecoder().raw_decode(output[output.index("{") :])[0]["rules"]
 
     accepted = {
@@ -300,7 +297,7 @@ def test_data_follows_another_storage_host(dev):
     dev.configure(storageHost="worker-0")
 
     previewed = dev.pulumi("preview")
-    dev.make("up")
+    dev.run("up")
 
     assert "These services stop while the data disk moves to worker-0-" in previewed
     assert [task["Node"].rpartition("-")[0] for task in dev.tasks("shop_store")] == [

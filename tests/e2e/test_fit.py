@@ -1,4 +1,4 @@
-"""`make fit` on a running environment: its advice holds, and so does its model of swarm.
+"""`fit` on a running environment: its advice holds, and so does its model of swarm.
 
 Hosts of the sandbox report the processors and memory of this machine, whatever their
 size. So a global service reserves the rest, and swarm has only that size to give away.
@@ -49,7 +49,7 @@ def sized(tmp_path_factory):
     folder = pathlib.Path(tmp_path_factory.mktemp("sized"))
     with environment.create(folder, f"azsw-fit-{os.getpid()}", SETTINGS) as env:
         env.pulumi("config", "set", "--path", "applications[0]", f"sized={COMPOSE}")
-        env.make("up")
+        env.run("up")
         yield env
 
 
@@ -147,7 +147,7 @@ def lose(env, host):
 
 def find_use(env, source):
     """Return the use of the busy service, if it comes from this source."""
-    services = env.make_json("fit")["services"]
+    services = env.run_json("fit")["services"]
     (use,) = (item["use"] for item in services if item["name"] == "sized_busy")
     return use if use["source"] == source and use["seconds"] > 30 else None
 
@@ -167,18 +167,18 @@ def test_tasks_are_measured_since_their_start_and_nothing_changes(sized):
 
 
 def test_the_advice_can_be_pasted_and_deployed(sized):
-    text = sized.make("fit")
+    text = sized.run("fit")
     compose = yaml.safe_load((sized.folder / COMPOSE).read_text())
     for name, line in re.findall(r"^sized_(\w+) .* (reservations: .*)$", text, re.M):
         deploy = compose["services"][name]["deploy"]
         deploy.setdefault("resources", {}).update(yaml.safe_load(line))
     (sized.folder / COMPOSE).write_text(yaml.safe_dump(compose))
-    sized.shell("sandbox/images/monitoring/build")
+    sized.shell("azure_swarm/sandbox/images/monitoring/build")
     sized.configure(monitoring=True)
 
     sized.shell(text.partition("To apply the cheapest option:")[2])
 
-    report = sized.make_json("fit")
+    report = sized.run_json("fit")
     assert report["today"]["workers"] == report["cheapest"]["workers"] == {SIZE: 3}
     assert report["settings"] == {}
     assert report["services"][-2]["reserved"]["memoryBytes"] > 64 * needs.MIB

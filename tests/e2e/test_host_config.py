@@ -59,7 +59,7 @@ def traffic(env):
 
 def up(env, text, check=True):
     (env.folder / "hosts.yaml").write_text(text)
-    return env.make("up", check=check)
+    return env.run("up", check=check)
 
 
 def run(env, script):
@@ -105,7 +105,7 @@ def test_a_change_that_fails_in_place_can_be_taken_back(env, traffic):
 
     output = up(env, wrong, check=False)
     meanwhile = run(env, "cat /etc/agent")
-    env.make("refresh")
+    env.run("refresh")
     up(env, WITH_AGENT)
 
     assert "apt-get cannot install helo of hostConfig." in output

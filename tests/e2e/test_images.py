@@ -66,7 +66,7 @@ def pulling(folder):
                 f"{text}  azure-swarm:registryAuthorities: {json.dumps(authorities)}\n"
             ),
         )
-        env.make("up")
+        env.run("up")
         with contextlib.ExitStack() as stack:
             for server in ACCOUNTS:
                 stack.enter_context(run_registry(env, server, folder))
@@ -130,7 +130,7 @@ def test_each_service_is_pulled_with_the_account_of_its_registry(pulling):
     )
 
     preview = pulling.pulumi("preview", "--diff")
-    output = pulling.make("up")
+    output = pulling.run("up")
 
     images = {
         pulling.tasks(f"plain_{service}")[0]["Image"].partition("@")[0]
@@ -148,7 +148,7 @@ def test_each_service_is_pulled_with_the_account_of_its_registry(pulling):
 def test_nodes_pull_a_copy_and_the_preview_says_that_the_tag_has_moved(pulling):
     server, account = list(ACCOUNTS.items())[-1]
     pulling.pulumi("config", "set", "--path", "mirroredImages[0]", f"{server}/*")
-    pulling.make("up")
+    pulling.run("up")
 
     user, _, password = account.partition(":")
     push_image(pulling, server, user, password)
@@ -158,11 +158,11 @@ def test_nodes_pull_a_copy_and_the_preview_says_that_the_tag_has_moved(pulling):
     copy = f"{pulling.outputs['registry']}/mirror/{server}/team/sleeper@sha256:"
     assert task["Image"].startswith(copy)
     assert f"The tag of {server}/team/sleeper:1 has moved: sha256:" in preview
-    assert "has only images that are needed" in pulling.make("clean-registry")
+    assert "has only images that are needed" in pulling.run("clean-registry")
 
 
 def test_the_doctor_accepts_the_accounts(pulling):
-    diagnosis = pulling.make("doctor", check=False)
+    diagnosis = pulling.run("doctor", check=False)
 
     assert "login" not in diagnosis
     assert "credentials" not in diagnosis
@@ -182,7 +182,7 @@ def test_a_wrong_account_fails_the_up_with_the_registrys_answer(pulling):
         f"{FOLDER}/compose.yaml", lambda text: text.replace("sleeper:1", "other:1", 1)
     )
 
-    output = pulling.make("up", check=False)
+    output = pulling.run("up", check=False)
 
     assert "unauthorized" in output or "no basic auth" in output
     assert "guessed" not in output
@@ -196,7 +196,7 @@ def test_a_failed_build_shows_the_end_of_its_log(pulling):
         "services: {built: {build: app, command: [sleep, infinity], init: true}}\n"
     )
 
-    output = pulling.make("up", check=False)
+    output = pulling.run("up", check=False)
 
     assert "The build of 'plain_built' failed. The end of its log:" in output
     assert "42 is the reason" in output.partition("The end of its log:")[2]
@@ -207,7 +207,7 @@ def test_a_file_that_docker_ignores_builds_and_pushes_nothing(pulling):
         "FROM debian:trixie-slim\nCOPY . /app\n"
     )
     (pulling.folder / FOLDER / "app/.dockerignore").write_text("*.log\n")
-    pulling.make("up")
+    pulling.run("up")
 
     (pulling.folder / FOLDER / "app/new.log").write_text("x")
 
@@ -248,7 +248,7 @@ def test_an_existing_registry_gets_the_images_that_are_built_here(pulling, folde
 
     with trusted_here(server, folder / AUTHORITIES[server] / "ca.pem"):
         pulling.configure(registryServer=server)
-        pulling.make("up")
+        pulling.run("up")
 
     (task,) = pulling.tasks("plain_built")
     assert task["Image"].startswith(f"{server}/plain/built@sha256:")

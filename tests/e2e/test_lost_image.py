@@ -57,7 +57,7 @@ def env(tmp_path_factory):
     with environment.create(folder, f"azsw-lost-{os.getpid()}", _SETTINGS) as env:
         (env.folder / _COMPOSE).write_text("services: {}\n")
         env.pulumi("config", "set", "--path", "applications[0]", f"notes={_COMPOSE}")
-        env.make("up")
+        env.run("up")
         yield env
 
 
@@ -108,7 +108,7 @@ def refusal(env, login, run_logged_in):
         f"docker push {image}; docker rmi {image}"
     )
     write_compose(env, image)
-    env.make("up")
+    env.run("up")
     authority = (env.state / "ca/ca.pem").read_text()
     vendor = image_registry.Repository(
         login["serveraddress"], "vendor/db", login, [authority]
@@ -155,7 +155,7 @@ def test_the_printed_command_lets_the_resize_succeed(
 
     run_logged_in(command.replace("REGISTRY", registry))
     write_compose(env, f"{registry}/db:1")
-    env.make("up")
+    env.run("up")
 
     assert find_task(env)[1] != old_host
     assert f"{env.prefix}-{old_host}" not in env.containers()
@@ -164,12 +164,12 @@ def test_the_printed_command_lets_the_resize_succeed(
 
 def test_the_copy_outlasts_an_update_a_restart_and_another_move(env, refusal):
     task = find_task(env)
-    env.make("up")
+    env.run("up")
     assert find_task(env) == task
 
-    env.make("restart", "SERVICE=notes_db")
+    env.run("restart", "notes_db")
     env.configure(storageHost="manager-0")
-    env.make("up")
+    env.run("up")
 
     assert find_task(env)[1].startswith("manager-0")
     assert count_starts(env) == 4

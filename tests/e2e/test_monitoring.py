@@ -15,7 +15,7 @@ METRICS = """engine_daemon_engine_info * on (instance) azure_swarm_certificate_e
     * on (instance) node_filesystem_avail_bytes{mountpoint="/etc/hostname"}"""
 
 
-PULUMI = f"{plain_user.CHECKOUT}/sandbox/run pulumi --stack dev"
+PULUMI = f"{plain_user.COMMAND} sandbox pulumi --stack dev"
 AMTOOL = "amtool --alertmanager.url=http://127.0.0.1:9093"
 SETTINGS = {
     "addressSpace": "10.94.0.0/16",
@@ -37,7 +37,9 @@ def user(tmp_path_factory, hook):
     An engine that runs already would lack its own metrics.
     """
     # The plain user shares this machine's image cache, and may not write to it.
-    subprocess.run([checkout.ROOT / "sandbox/images/monitoring/build"], check=True)
+    subprocess.run(
+        [checkout.ROOT / "azure_swarm/sandbox/images/monitoring/build"], check=True
+    )
     with plain_user.create(tmp_path_factory.mktemp("monitoring")) as created:
         settings = created.home / plain_user.CHECKOUT / "Pulumi.dev.yaml"
         created.run(f"tee -a {settings}", "  azure-swarm:applications: []\n")
@@ -45,18 +47,18 @@ def user(tmp_path_factory, hook):
         for key, value in SETTINGS.items():
             created.run(f"{PULUMI} config set {key} {value}")
         created.run(f"{PULUMI} config set --secret notify", hook.url)
-        created.make("up")
+        created.command("up")
         yield created
-        created.make("down")
+        created.command("down")
 
 
 def run_in(user, service, command):
-    return user.make("exec", f"SERVICE={service}", "CMD=sh", text=command)
+    return user.command("exec", service, "--", "sh", text=command)
 
 
 def fail_check(user):
     """Return the output of a `check-alerts` that must fail."""
-    return user.run(f"make -C {plain_user.CHECKOUT} check-alerts", codes=[2])
+    return user.run(f"{plain_user.COMMAND} check-alerts", codes=[1])
 
 
 def test_monitoring_watches_every_host(user):
@@ -70,7 +72,7 @@ def test_monitoring_watches_every_host(user):
 
 
 def test_a_test_alert_arrives_from_both_senders(user, hook):
-    output = user.make("check-alerts")
+    output = user.command("check-alerts")
 
     assert "Azure Monitor: The webhook accepted the test alert." in output
     assert (
@@ -90,11 +92,11 @@ def test_the_webhook_is_told_of_a_crash_loop(user, hook):
         "docker service create --detach --name broken --restart-delay 1s --entrypoint "
         f"false {image}"
     )
-    user.make("ssh", "HOST=manager-0", "CMD=sh", text=create)
+    user.command("ssh", "manager-0", "--", "sh", text=create)
 
     alert = hook.wait_for("TasksFail", 180, service="broken")
 
-    user.make("ssh", "HOST=manager-0", "CMD=sh", text="docker service rm broken")
+    user.command("ssh", "manager-0", "--", "sh", text="docker service rm broken")
     assert "azure-swarm logs broken" in alert.annotations["description"]
 
 
@@ -105,7 +107,7 @@ def test_a_rejected_test_alert_fails_the_check(user, hook, monkeypatch):
 
     assert "Azure Monitor: FAILED." in output
     assert "Alertmanager: FAILED. The receiver was unreachable, or rejected" in output
-    logs = user.make("logs", "SERVICE=alertmanager")
+    logs = user.command("logs", "alertmanager")
     assert "unexpected status code 404" in logs
     assert hook.path not in output + logs
 
@@ -118,7 +120,7 @@ def test_a_silenced_test_alert_fails_the_check(user):
 
 def test_an_e_mail_address_leaves_alertmanager_without_a_recipient(user):
     user.run(f"{PULUMI} config set --secret notify", "team@example.org")
-    user.make("up")
+    user.command("up")
 
     output = fail_check(user)
 

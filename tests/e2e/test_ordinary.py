@@ -27,7 +27,6 @@ from tests.e2e import environment, logins
 PORT = 8080
 PROXY_PORT = 8081
 UDP_PORT = 7007
-COMMAND = ".venv/bin/python -m azure_swarm"
 CHORES = "chores=examples/chores/compose.yaml"
 HOST_CONFIG = """\
 #cloud-config
@@ -69,7 +68,7 @@ def plain(tmp_path_factory, personal_key):
             hostConfig="hosts.yaml",
             operators={"alice": personal_key.with_suffix(".pub").read_text()},
         )
-        env.make("up")
+        env.run("up")
         yield env
 
 
@@ -175,7 +174,7 @@ def test_a_cron_job_runs_on_schedule(plain):
 
     waiting.wait_for(has_run, 180, "the job has run")
 
-    assert "tock" in plain.make("logs", "SERVICE=tick")
+    assert "tock" in plain.run("logs", "tick")
 
 
 def test_a_busy_service_scales_up(plain):
@@ -188,7 +187,7 @@ def test_a_busy_service_scales_up(plain):
 
 
 def test_fit_measures_the_running_tasks(plain):
-    services = plain.make_json("fit")["services"]
+    services = plain.run_json("fit")["services"]
 
     (use,) = (item["use"] for item in services if item["name"] == "plain_back")
     assert use["source"] == "tasks"
@@ -199,11 +198,11 @@ def test_one_application_is_released_with_its_stored_env_file(plain):
     others = list_tasks(plain)
     file = plain.folder / "examples/chores/worker.env"
     file.write_text("GREETING=from-the-stack\n")
-    plain.shell(f"{COMMAND} env import")
+    plain.shell("./azure-swarm env import")
     file.unlink()
     plain.edit("examples/plain/back.cfg", lambda text: f"{text}# draft\n")
 
-    plain.make("up", "APPLICATION=chores")
+    plain.run("up", "chores")
 
     assert run_in_worker(plain, "echo $GREETING") == "from-the-stack"
     assert list_tasks(plain) == others
@@ -219,7 +218,7 @@ def test_a_person_logs_in_until_they_are_removed(plain, personal_key):
     plain.edit(
         "examples/plain/compose.yaml", lambda text: text.replace("new: ''", "draft: ''")
     )
-    output = plain.make("up", "KEEP_IMAGES=1")
+    output = plain.run("up", "--keep-images")
 
     assert before == logins.MACHINES
     assert logins.list_opened(export, plain.state, own_key=personal_key) == []
@@ -232,7 +231,7 @@ def test_a_person_logs_in_until_they_are_removed(plain, personal_key):
 def test_only_the_new_key_logs_in_after_a_rotation(plain):
     old = state.find_access(read_state(plain)).operator_private_key
 
-    plain.make("rotate-keys")
+    plain.run("rotate-keys")
 
     export = read_state(plain)
     new = state.find_access(export).operator_private_key
@@ -243,7 +242,7 @@ def test_only_the_new_key_logs_in_after_a_rotation(plain):
 def test_the_schedule_takes_a_backup(plain):
     plain.shell("next-backup")
 
-    assert plain.make_json("backups")[0]["scheduled"]
+    assert plain.run_json("backups")[0]["scheduled"]
 
 
 def push_old_image(repository, tag):
@@ -281,7 +280,7 @@ def test_clean_registry_deletes_an_old_image_unless_a_service_uses_it(plain):
     options = ("--detach", "--no-resolve-image", "--replicas=0", "--name=old")
     plain.swarm_do("service", "create", *options, f"{server}/old@{used}")
 
-    output = plain.make("clean-registry")
+    output = plain.run("clean-registry")
 
     plain.swarm_do("service", "rm", "old")
     assert "Deleted 1 image." in output
@@ -293,7 +292,7 @@ def test_a_reboot_returns_the_host_to_the_swarm(plain):
     started = ("inspect", "--format={{.State.StartedAt}}", plain.find("worker-0"))
     before = environment.docker(*started)
 
-    output = plain.make("reboot", "HOST=worker-0")
+    output = plain.run("reboot", "worker-0")
 
     nodes = plain.swarm("node", "ls")
     states = [(node["Status"], node["Availability"]) for node in nodes]
@@ -311,7 +310,7 @@ def test_a_restarted_manager_is_locked_until_unlock(plain):
         "the manager is locked",
     )
 
-    plain.make("unlock")
+    plain.run("unlock")
 
     assert run_on(plain, "manager-0", read) == "active"
 
@@ -335,18 +334,18 @@ def promoted(plain, hook):
         applications=[CHORES],
         monitoring="true",
     )
-    env.shell("sandbox/images/monitoring/build")
+    env.shell("azure_swarm/sandbox/images/monitoring/build")
     env.pulumi("config", "set", "--secret", "notify", hook.url)
     env.edit("examples/chores/version", lambda _: "draft\n")
     try:
-        env.make("promote", "FROM=dev", "TO=test")
+        env.run("promote", "--from=dev")
         yield env
     finally:
-        env.make("down")
+        env.run("down")
 
 
 def test_a_promotion_deploys_the_released_image_and_not_the_checkout(promoted):
-    version = promoted.make("exec", "SERVICE=worker", "CMD=cat /version")
+    version = promoted.run("exec", "worker", "--", "cat /version")
 
     assert version.splitlines()[0] == "first"
 
@@ -355,17 +354,17 @@ def test_prometheus_has_the_metrics_of_the_host(promoted):
     metrics = (
         "count(engine_daemon_engine_info and on (instance) node_filesystem_avail_bytes)"
     )
-    query = f"CMD=promtool query instant http://127.0.0.1:9090 '{metrics}'"
+    query = f"promtool query instant http://127.0.0.1:9090 '{metrics}'"
 
     waiting.wait_for(
-        lambda: "=> 1 @" in promoted.make("exec", "SERVICE=prometheus", query),
+        lambda: "=> 1 @" in promoted.run("exec", "prometheus", "--", query),
         180,
         "the host's metrics",
     )
 
 
 def test_a_test_alert_reaches_the_webhook(promoted, hook):
-    promoted.make("check-alerts")
+    promoted.run("check-alerts")
 
     assert "azureMonitorCommonAlertSchema" in [
         body.get("schemaId") for body in hook.bodies

@@ -41,7 +41,7 @@ def test_a_person_comes_by_name_until_they_are_removed(env, tmp_path):
 
     pasted = key.with_suffix(".pub").read_text()
     env.pulumi("config", "set", "--path", "operators.alice", pasted)
-    env.make("up")
+    env.run("up")
 
     assert list_opened(env, own_key=key) == MACHINES
     for name in MACHINES:
@@ -50,7 +50,7 @@ def test_a_person_comes_by_name_until_they_are_removed(env, tmp_path):
     assert env.changes() == {}
 
     env.clear("operators")
-    env.make("up")
+    env.run("up")
 
     assert list_opened(env, own_key=key) == []
     assert sorted(env.containers()) == containers
@@ -59,7 +59,7 @@ def test_a_person_comes_by_name_until_they_are_removed(env, tmp_path):
 def test_after_a_killed_rotation_and_a_restart_an_old_state_opens_nothing(env):
     old = state.find_access(read_state(env)).operator_private_key
     with subprocess.Popen(
-        ["make", "rotate-keys", f"STACK={env.stack}"],
+        env.spell("rotate-keys"),
         cwd=env.folder,
         env=env.variables,
         stderr=subprocess.PIPE,
@@ -69,7 +69,7 @@ def test_after_a_killed_rotation_and_a_restart_an_old_state_opens_nothing(env):
         assert any("has the new keys" in line for line in rotation.stderr)
         os.killpg(rotation.pid, signal.SIGKILL)
 
-    assert "The hosts no longer accept the old keys." in env.make("up")
+    assert "The hosts no longer accept the old keys." in env.run("up")
 
     for name in MACHINES:
         # cloud-init then takes the machine for a new one, and writes its first keys again.

@@ -47,27 +47,29 @@ def stacks(tmp_path_factory):
             yield environments
         finally:
             for other in ("test", "prod"):
-                environments[other].make("down", check=False)
+                environments[other].run("down", check=False)
 
 
 def read_version(env):
     """Return the version in a stack's container."""
-    return env.make("exec", "SERVICE=web", "CMD=cat /version").splitlines()[0]
+    return env.run("exec", "web", "--", "cat /version").splitlines()[0]
 
 
 def test_a_change_is_built_once_and_goes_to_prod_and_back(stacks):
     dev, test, prod = stacks.values()
-    dev.make("up")
-    test.make("promote", "FROM=dev", "TO=test")
-    prod.make("promote", "FROM=test", "TO=prod")
+    dev.run("up")
+    test.run("promote", "--from=dev")
+    prod.run("promote", "--from=test")
     assert read_version(prod) == "one"
     dev.edit("examples/versions/version", lambda _text: "two")
-    dev.make("up")
-    with pytest.raises(AssertionError, match="take its images from test; got FROM=dev"):
-        prod.make("promote", "FROM=dev", "TO=prod")
+    dev.run("up")
+    with pytest.raises(
+        AssertionError, match="take its images from test; got --from dev"
+    ):
+        prod.run("promote", "--from=dev")
 
-    test.make("promote", "FROM=dev", "TO=test")
-    plan = prod.make("promote", "FROM=test", "TO=prod")
+    test.run("promote", "--from=dev")
+    plan = prod.run("promote", "--from=test")
 
     digests = {
         env.outputs["images"]["app_web"].partition("@")[2] for env in stacks.values()
@@ -76,12 +78,12 @@ def test_a_change_is_built_once_and_goes_to_prod_and_back(stacks):
     assert digests.pop().partition(":")[2][:12] in plan
     assert read_version(prod) == "two"
 
-    output = prod.make("rollback")
+    output = prod.run("rollback")
 
     assert "Data, mounts and secret values are not rolled back" in output
     assert [read_version(test), read_version(prod)] == ["two", "one"]
     # After a promotion, a preview no longer reads the other stack.
     assert list(prod.changes()) == []
-    assert "runs release 1 already" in prod.make("rollback")
-    prod.make("up")
+    assert "runs release 1 already" in prod.run("rollback")
+    prod.run("up")
     assert read_version(prod) == "one"

@@ -58,8 +58,8 @@ def test_ci_runs_the_readmes_tests_first():
     "command",
     [
         "make help",
-        pytest.param("make preview STACK=prod", marks=pytest.mark.long),
-        "sandbox/run pulumi preview --diff --stack dev",
+        pytest.param("./azure-swarm preview -s prod", marks=pytest.mark.long),
+        "./azure-swarm sandbox pulumi preview --diff --stack dev",
     ],
 )
 def test_a_command_of_the_checkout_runs(command, tmp_path):
@@ -94,11 +94,10 @@ def _pulumi(folder, line, *, fails=False):
     variables = {
         "PULUMI_PYTHON_CMD": sys.executable,
         "PYTHONPATH": str(checkout.ROOT),
-        "SANDBOX_PROJECT": str(folder),
         "SANDBOX_PREFIX": f"azsw-readme-{os.getpid()}",
     }
     done = subprocess.run(
-        [checkout.ROOT / "sandbox/run", "pulumi", *line.split(), "--stack=dev"],
+        [checkout.COMMAND, "sandbox", "pulumi", *line.split(), "--stack=dev"],
         cwd=folder,
         env={**os.environ, **variables},
         capture_output=True,

@@ -150,7 +150,7 @@ def test_no_image_that_was_reported_as_pushed_is_missing_after_crashes(env, clie
 def test_cleaning_up_deletes_the_layers_of_deleted_images_and_no_others(env, client):
     deleted = client.push()
     kept = client.push()
-    assert "has only images that are needed" in env.make("clean-registry")
+    assert "has only images that are needed" in env.run("clean-registry")
     parts = client.run("push", "delete", deleted)
 
     clean = [
@@ -236,6 +236,6 @@ def test_a_rotation_keeps_the_old_accounts_until_all_services_have_the_new_ones(
 
 
 def test_a_refresh_finds_all_images(env):
-    env.make("refresh")
+    env.run("refresh")
 
     assert env.changes() == {}

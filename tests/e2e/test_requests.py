@@ -34,27 +34,27 @@ def env(tmp_path_factory, chat):
     with with_requests.create(folder, prefix, monitoring=True) as created:
         recipient = chat.make_recipient("slack")
         created.pulumi("config", "set", "--secret", "notify", recipient)
-        created.make("up")
+        created.run("up")
         yield created
 
 
 def find_failures(env):
     """Run the manual's command, and return the requests that it finds."""
     command = manual.read_code("docs/logs.md#find-a-failed-request", "sh")
-    command = command.replace("azure-swarm", ".venv/bin/python -m azure_swarm")
+    command = command.replace("azure-swarm", environment.COMMAND)
     return with_requests.list_requests(env.shell(command))
 
 
 def query(env, expression):
-    command = f"CMD=promtool query instant http://127.0.0.1:9090 '{expression}'"
-    return env.make("exec", "SERVICE=prometheus", command)
+    command = f"promtool query instant http://127.0.0.1:9090 '{expression}'"
+    return env.run("exec", "prometheus", "--", command)
 
 
 def test_a_failed_request_is_found_without_its_token_after_the_proxy_is_gone(env):
     headers = {"Cookie": f"session={TOKEN}", "Authorization": f"Bearer {TOKEN}"}
     assert ask(env.address, f"/broken?token={TOKEN}", headers) == 502
 
-    env.make("restart", "SERVICE=sites_proxy")
+    env.run("restart", "sites_proxy")
     run_on_host(
         env,
         "docker container prune --force --filter label=com.docker.stack.namespace=sites",
@@ -126,7 +126,7 @@ def test_a_filling_disk_and_failing_requests_reach_slack(env, chat):
 
 
 def test_the_check_says_that_azures_alerts_reach_nobody(env, chat):
-    output = env.make("check-alerts", check=False)
+    output = env.run("check-alerts", check=False)
 
     assert (
         "Azure Monitor: FAILED. Alerts about an outage of the whole cluster" in output

@@ -60,7 +60,7 @@ def env(tmp_path_factory):
         created.pulumi("config", "rm", "--path", "applications[0]")
         (created.folder / "examples/chat/.dockerignore").write_text("*\n")
         write(created, "v1", private="/admin")
-        created.make("up")
+        created.run("up")
         yield created
 
 
@@ -128,11 +128,11 @@ def test_web_waits_for_the_migration_of_a_killed_update(env, get):
 
 def test_a_rollback_restores_the_port_and_later_updates_keep_it(env, get):
     write(env, "v4", port=8001)
-    assert "from 8000 to 8001" in env.make("preview")
-    env.make("up")
+    assert "from 8000 to 8001" in env.run("preview")
+    env.run("up")
     assert get("staff") == "v4"
 
-    env.make("rollback")
+    env.run("rollback")
     restored = [get("staff"), get("staff", "/payroll")]
     env.up()
 

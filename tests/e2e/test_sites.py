@@ -36,7 +36,7 @@ def env(tmp_path_factory):
 
 
 def test_the_lines_that_up_prints_can_be_pasted(env):
-    printed = env.make("up")
+    printed = env.run("up")
 
     pages = {}
     for line in printed.splitlines():
@@ -102,11 +102,11 @@ def test_a_site_does_not_know_the_proxies_as_proxy(env):
 
 
 def test_the_doctor_finds_nothing_wrong_with_the_proxies(env):
-    assert "sites_" not in env.make("doctor")
+    assert "sites_" not in env.run("doctor")
 
 
 def test_the_two_services_break_no_rule_of_the_audit(env):
-    output = env.make("audit", "JSON=1", check=False)
+    output = env.run("audit", "--json", check=False)
     rules = json.JSONDecoder().raw_decode(output[output.index("{") :])[0]["rules"]
 
     findings = [rule["failures"] for rule in rules if rule["result"] == "fail"]
@@ -115,6 +115,6 @@ def test_the_two_services_break_no_rule_of_the_audit(env):
 
 
 def test_nothing_is_left_to_change(env):
-    env.make("refresh")
+    env.run("refresh")
 
     assert env.changes() == {}

@@ -19,6 +19,24 @@ _SETTINGS = "Pulumi.prod.yaml"
 _SMALL = {"managers": 1, "workers": 2, "addressSpace": "10.127.0.0/16"}
 
 
+class AnyRelease(Environment):
+    """An environment whose checkout may be a release before 0.6.0, which has no `./azure-swarm`."""
+
+    @property
+    def _is_older(self):
+        return not (self.folder / environment.COMMAND).exists()
+
+    @property
+    def _sandbox(self):
+        return ["sandbox/run"] if self._is_older else super()._sandbox
+
+    def read_releases(self):
+        """Return the release history."""
+        if self._is_older:
+            return self._read(self._call_make("releases", "JSON=1"))
+        return self.run_json("releases")
+
+
 class Laptop:
     """A folder with the program of a release.
 
@@ -39,7 +57,7 @@ class Laptop:
         toolchain = shlex.quote(str(environment.CHECKOUT / "tools/setup/toolchain"))
         script = f'#!/bin/sh\nexec {toolchain} "$@"\n'
         (self._program / "tools/setup/toolchain").write_text(script)
-        self.env = Environment(self._files, folder / "sandbox", "azsw-upgrade", "prod")
+        self.env = AnyRelease(self._files, folder / "sandbox", "azsw-upgrade", "prod")
 
     def check_out(self, *, release):
         """Change to the program of the release, or to that of this checkout."""
@@ -77,7 +95,7 @@ def laptop(request, tmp_path_factory):
     finally:
         laptop.check_out(release=False)
         # `make down` keeps what is protected.
-        env.shell("sandbox/run .venv/bin/python -m sandbox.sweep")
+        env.shell("./azure-swarm sweep")
 
 
 def update(env):
@@ -95,7 +113,7 @@ def observe_kept(laptop):
     kept = {"hosts": env.containers()}
     if laptop.release not in _BEFORE_0_4_0:
         kept["tasks"] = env.list_task_ids()
-        kept["history"] = env.make_json("releases")
+        kept["history"] = env.read_releases()
     assert all(kept.values())
     return kept
 

@@ -19,7 +19,9 @@ def create(folder, prefix, **settings):
     """Yield the environment. It is not deployed yet."""
     settings = {"workers": 0, "sites": True, **settings}
     with environment.create(folder, prefix, settings) as env:
-        env.shell("sandbox/images/sites/build && sandbox/images/monitoring/build")
+        env.shell(
+            "azure_swarm/sandbox/images/sites/build && azure_swarm/sandbox/images/monitoring/build"
+        )
         files = pathlib.Path(__file__).with_name("observed")
         shutil.copytree(files, env.folder / "examples/notes")
         application = "notes=examples/notes/compose.yaml"

@@ -19,7 +19,7 @@ CHAT_FILE = "examples/chat/compose.yaml"
 @contextlib.contextmanager
 def create(folder, prefix, settings):
     """Yield an environment with the shop and the chat. It is not deployed yet."""
-    build = environment.CHECKOUT / "sandbox/images/sites/build"
+    build = environment.CHECKOUT / "azure_swarm/sandbox/images/sites/build"
     with environment.create(folder, prefix, settings) as env:
         env.shell(str(build))
         environment.check_health_seldom(env.folder / "examples/shop")

@@ -157,7 +157,7 @@ class MemoryProject:
         self.killed += run.code < 0
 
     def resolve_interruption(self) -> None:
-        """Do what `make up` does first."""
+        """Do what `up` does first."""
         pulumi_cli.remove_stale_locks(
             self.folder / "state/.pulumi/locks/organization/test/test"
         )

@@ -165,7 +165,7 @@ def test_one_of_several_clusters_must_be_named(export, name, found):
         clusters.select(export, name)
 
     assert str(caught.value) == (
-        f"CLUSTER must name one of the stack's clusters, east, west; got {found}."
+        f"--cluster must name one of the stack's clusters, east, west; got {found}."
     )
 
 
@@ -332,7 +332,7 @@ def test_url_prints_the_addresses_of_all_clusters_or_of_one(run, capsys):
 
 
 def test_a_command_for_hosts_asks_which_cluster(run):
-    with pytest.raises(operate.ToolError, match=r"^CLUSTER must name one of"):
+    with pytest.raises(operate.ToolError, match=r"^--cluster must name one of"):
         run("ssh", host="east-manager-0", cmd="")
 
 

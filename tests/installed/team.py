@@ -75,6 +75,7 @@ class User:
         )
         assert PASSWORD not in output
         assert "make " not in output
+        assert "./azure-swarm" not in output
         assert f"{checkout.ROOT}/" not in output
         return done.stdout
 

@@ -136,7 +136,9 @@ class Month:
 
 @pytest.fixture(scope="module")
 def month(tmp_path_factory):
-    subprocess.run([checkout.ROOT / "sandbox/images/sites/build"], check=True)
+    subprocess.run(
+        [checkout.ROOT / "azure_swarm/sandbox/images/sites/build"], check=True
+    )
     folder = tmp_path_factory.mktemp("month")
     with team.create(folder, f"azsw-month-{os.getpid()}") as user:
         write_application(user.repository)

@@ -79,8 +79,8 @@ def test_the_pinned_version_is_installed_once_and_follows_the_pin(repository):
     assert first.stdout == "first a-later-command -s prod\n"
     assert first.stderr.startswith("Installing ")
     assert (again.stdout, again.stderr) == ("first status\n", "")
-    reordered = repository.run("-y", "-s", "prod", "restart", "web")
-    assert reordered.stdout == "first restart --yes --stack=prod web\n"
+    leading = repository.run("-y", "-s", "prod", "restart", "web")
+    assert leading.stdout == "first -y -s prod restart web\n"
 
     before = (repository.deploy / "requirements.txt").read_text()
     repository.require("azure-swarm @ file:///nowhere/azure_swarm-1-py3-none-any.whl")

@@ -29,13 +29,13 @@ def _pulumi(folder, *arguments):
     runtime = yaml.safe_load((folder / "Pulumi.yaml").read_text())["runtime"]
     return programs.run(
         folder,
-        checkout.ROOT / "sandbox/run",
+        checkout.COMMAND,
+        "sandbox",
         "pulumi",
         *arguments,
         "--stack=dev",
         "--non-interactive",
         PATH=f"{os.environ['PATH']}:{programs.find_host(runtime)}",
-        SANDBOX_PROJECT=str(folder),
         SANDBOX_PREFIX=f"azsw-languages-{os.getpid()}",
     )
 

@@ -1,4 +1,4 @@
-"""What a browser makes of the page of `make page`, with the data of stacks in memory."""
+"""What a browser makes of the page of `page`, with the data of stacks in memory."""
 
 import datetime
 import threading
@@ -96,7 +96,7 @@ CONTRAST = """(() => {
 class Served:
     """The page with a view that a test may change while it is open.
 
-    Without a view, `make page` has ended.
+    Without a view, `page` has ended.
     """
 
     def __init__(self):
@@ -279,7 +279,7 @@ def test_findings_come_with_the_command_that_helps_and_are_never_read_as_html(
     tab.wait_for("Not healthy: the swarm has lost its quorum")
 
     assert "<b>bold</b>" in tab.read()
-    assert "make ssh HOST=manager-0" in tab.evaluate(
+    assert "./azure-swarm ssh --host manager-0" in tab.evaluate(
         "document.querySelector('.findings code').textContent"
     )
 
@@ -308,7 +308,7 @@ def test_the_verdict_follows_the_stack_and_not_the_last_local_up(tab, served):
     ended = {**UP, "running": False}
     release = record.Release(1, origins.Origin(), {})
     failed = live_releases.LiveReleases(
-        release, {"shop": release}, failed=["shop_web"], command="make up"
+        release, {"shop": release}, failed=["shop_web"], command="./azure-swarm up"
     )
     served.view = make_view(ended, releases=failed)
     tab.open(served.server.url)

@@ -1,4 +1,4 @@
-"""How `make page` ends: with Ctrl-C, and with its terminal."""
+"""How `page` ends: with Ctrl-C, and with its terminal."""
 
 import contextlib
 import os
@@ -12,7 +12,7 @@ SECONDS = 60.0
 
 
 class Terminal:
-    """A terminal in which `make page` runs, without a stack."""
+    """A terminal in which `page` runs, without a stack."""
 
     def __init__(self, folder):
         for name in ("pulumi", "pulumi-language-python"):

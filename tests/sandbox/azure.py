@@ -411,7 +411,7 @@ def _lock(prefix: str) -> Iterator[None]:
 
 def sweep(environment: dict[str, str]) -> list[str]:
     """Remove everything that a sandbox has in Docker, and return the printed lines."""
-    command = [sys.executable, "-m", "sandbox.sweep"]
+    command = [sys.executable, "-m", "azure_swarm", "sweep"]
     done = subprocess.run(
         command,
         cwd=CHECKOUT,

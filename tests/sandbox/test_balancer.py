@@ -101,7 +101,7 @@ def hosts_at(address, times=MANY):
 
 
 def answers(url):
-    """Return what `make status` reports about an address."""
+    """Return what `status` reports about an address."""
     return virtual_time.run_in_real_time(endpoints.probe(url)).text
 
 

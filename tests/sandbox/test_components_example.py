@@ -26,12 +26,12 @@ def env(tmp_path, monkeypatch):
     program.write_text(
         program.read_text().replace('"open_ports"', f'{space}"open_ports"')
     )
-    monkeypatch.setenv("SANDBOX_PROJECT", str(project))
+    (project / "azure-swarm").symlink_to(checkout.COMMAND)
     monkeypatch.setenv("PYTHONPATH", str(checkout.ROOT))
     home = tmp_path / "sandbox"
     # An installed azure-swarm does this itself, but a checkout does not.
     plugins.install({"PULUMI_HOME": str(home / "pulumi")})
-    env = environment.Environment(checkout.ROOT, home, f"azsw-parts-{os.getpid()}")
+    env = environment.Environment(project, home, f"azsw-parts-{os.getpid()}")
     try:
         env.pulumi("stack", "init")
         env.up()

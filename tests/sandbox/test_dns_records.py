@@ -16,7 +16,7 @@ _ADDRESS = "198.51.100.7"
 
 @pytest.fixture
 def project(tmp_path, monkeypatch):
-    """Return a project with the records `shop` and `www`, in which `make up` runs."""
+    """Return a project with the records `shop` and `www`, in which `up` runs."""
     project = pulumi_project.make_on_paper(tmp_path, "dns_program.py")
     monkeypatch.chdir(tmp_path)
     for name, value in project.make_environment().items():

@@ -66,7 +66,7 @@ def test_an_update_that_would_delete_a_protected_resource_changes_nothing(tmp_pa
     project.up()
     project.run("config", "set", "name", "new")
 
-    # As `make up` does with protected resources: without --skip-preview.
+    # As `up` does with protected resources: without --skip-preview.
     refused = project.run("up", "--yes", "--continue-on-error")
 
     assert refused.returncode != 0

@@ -74,13 +74,13 @@ def test_a_sweep_without_a_sandbox_removes_nothing(tmp_path):
 
 
 def test_a_sweep_explains_itself():
-    command = [sys.executable, "-m", "sandbox.sweep", "--help"]
+    command = [sys.executable, "-m", "azure_swarm", "sweep", "--help"]
 
     text = subprocess.run(
         command, cwd=azures.CHECKOUT, capture_output=True, text=True, check=True
     ).stdout
 
-    assert "Remove everything that a sandbox has on this machine" in text
+    assert "Remove this project's sandbox from this machine" in text
 
 
 def test_a_sweep_without_an_engine_reports_it(tmp_path):
@@ -89,7 +89,7 @@ def test_a_sweep_without_an_engine_reports_it(tmp_path):
         "SANDBOX_HOME": str(tmp_path),
         "DOCKER_HOST": f"unix://{tmp_path}/none.sock",
     }
-    command = [sys.executable, "-m", "sandbox.sweep"]
+    command = [sys.executable, "-m", "azure_swarm", "sweep"]
 
     done = subprocess.run(
         command,

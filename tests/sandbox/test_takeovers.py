@@ -1,4 +1,4 @@
-"""What `make up` takes over if Azure has it already, with Pulumi's engine, and what it
+"""What `up` takes over if Azure has it already, with Pulumi's engine, and what it
 leaves to its owner.
 """
 
@@ -18,7 +18,7 @@ from tests.sandbox import pulumi_project
 
 @pytest.fixture
 def project(tmp_path, monkeypatch):
-    """Return a deployed project, in whose folder and with whose variables `make up` runs."""
+    """Return a deployed project, in whose folder and with whose variables `up` runs."""
     project = pulumi_project.deploy_on_paper(tmp_path)
     monkeypatch.chdir(tmp_path)
     # `make` sets it for its commands, but plain `pulumi` in the project does not have it.
@@ -29,7 +29,7 @@ def project(tmp_path, monkeypatch):
 
 
 def make_up():
-    """Do what `make up` does after its checks."""
+    """Do what `up` does after its checks."""
     stack = open_stack(pulumi_cli.Cli("test"))
     return updates.run(stack, runners.Summary(stack))
 
@@ -47,7 +47,7 @@ def read_azure(project):
 
 
 def resolve_interruption():
-    """Do what `make up` does before its update."""
+    """Do what `up` does before its update."""
     return repairs.resolve_interruption(open_stack(pulumi_cli.Cli("test")))
 
 

@@ -13,9 +13,10 @@ from tests import checkout, waiting
 _EXAMPLE = checkout.ROOT / "examples/smallest"
 
 
-def _run(*command, fails=False, **variables):
+def _run(*command, fails=False, cwd=None, **variables):
     done = subprocess.run(
         command,
+        cwd=cwd,
         env={**os.environ, **variables},
         capture_output=True,
         text=True,
@@ -41,7 +42,8 @@ def _pulumi(project, *arguments, fails=False):
     home = project / ".sandbox"
     (home / "pulumi/plugins").mkdir(parents=True, exist_ok=True)
     command = [
-        str(checkout.ROOT / "sandbox/run"),
+        str(checkout.COMMAND),
+        "sandbox",
         "pulumi",
         *arguments,
         "--stack",
@@ -51,7 +53,9 @@ def _pulumi(project, *arguments, fails=False):
     return _run(
         *command,
         fails=fails,
-        SANDBOX_PROJECT=str(project),
+        cwd=project,
+        # The installed command would install the provider, which is the job of the program here.
+        AZURE_SWARM_CALLED_AS="azure-swarm",
         SANDBOX_PREFIX=f"azsw-wheel-{os.getpid()}",
     )
 

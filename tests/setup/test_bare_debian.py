@@ -203,7 +203,14 @@ def test_a_bare_debian_needs_two_commands_to_pass_the_unit_tests(machine):
     print(run("docker", "exec", machine, "make", "--directory", SOURCE, "setup"))
     tests = run("docker", "exec", machine, "make", "--directory", SOURCE, "unit")
     version = run(
-        "docker", "exec", machine, f"{SOURCE}/sandbox/run", "pulumi", "version"
+        "docker",
+        "exec",
+        f"--workdir={SOURCE}",
+        machine,
+        "./azure-swarm",
+        "sandbox",
+        "pulumi",
+        "version",
     )
     run("docker", "exec", machine, "docker", "run", "--rm", names.base_image(), "true")
     images = run(

@@ -82,11 +82,13 @@ def test_the_hosts_run_the_indexes_with_attestations(machine):
 
 
 def test_a_second_preview_shows_no_change(machine):
-    assert "No changes" in _make(machine, "preview")
+    inside = ("docker", "exec", f"--workdir={bare.SOURCE}", machine.container)
+
+    assert "No changes" in bare.run(*inside, "./azure-swarm", "preview")
 
 
 def test_make_down_leaves_nothing(machine):
-    _make(machine, "down", "YES=1")
+    _make(machine, "down")
 
     assert machine.docker("ps", "--all", "--quiet") == ""
     assert machine.docker("volume", "ls", "--quiet") == ""

@@ -50,7 +50,7 @@ def checkout(tmp_path):
 
 
 def test_a_state_has_only_files_that_pulumi_replaces_whole(checkout):
-    command = ["sandbox/run", "pulumi", "stack", "init", "dev"]
+    command = ["./azure-swarm", "sandbox", "pulumi", "stack", "init", "dev"]
 
     subprocess.run(
         command,
@@ -70,7 +70,13 @@ def test_a_command_creates_files_with_its_users_mask_and_pulumi_with_a_private_o
     checkout,
 ):
     """Git has to check out files that a container can read."""
-    command = ["sandbox/run", "sh", "-c", "touch page && pulumi stack init dev"]
+    command = [
+        "./azure-swarm",
+        "sandbox",
+        "sh",
+        "-c",
+        "touch page && pulumi stack init dev",
+    ]
 
     subprocess.run(command, cwd=checkout, check=True, capture_output=True, umask=0o022)
 
@@ -94,7 +100,8 @@ def test_a_preview_does_not_use_the_proxy_for_this_machine(checkout, proxy):
         "PATH": pulumi_project.PATH,
     }
     command = (
-        "sandbox/run pulumi stack init dev && sandbox/run pulumi preview --stack dev"
+        "./azure-swarm sandbox pulumi stack init dev && "
+        "./azure-swarm sandbox pulumi preview --stack dev"
     )
 
     done = subprocess.run(

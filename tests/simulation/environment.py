@@ -65,7 +65,7 @@ class Environment:
         self.pulumi.plan = plan
 
     def up(self) -> int:
-        """Run `make up`."""
+        """Run `up`."""
         # Hosts that the program does not want for a while may leave and join again.
         self.world.unsettled |= self.plan != self.deployed
         code = self._run("up", up.run)
@@ -75,7 +75,7 @@ class Environment:
         return code
 
     def refresh(self, *, force: bool = False) -> int:
-        """Run `make refresh`."""
+        """Run `refresh`."""
         damaged = self.world.damaged
         self.world.damaged = False
         code = self._run("refresh", functools.partial(refresh.run, force=force))
@@ -83,7 +83,7 @@ class Environment:
         return code
 
     def wake(self) -> int:
-        """Run `make wake`."""
+        """Run `wake`."""
         return self._run("wake", wake.run)
 
     def deploy_beside(self) -> None:
@@ -122,7 +122,7 @@ class Environment:
         self.kill_at = None
         self.world.end()
         errors = "; ".join(error.message for error in self.pulumi.errors)
-        self.log.append(f"make {name}: {code} {errors or said}")
+        self.log.append(f"{name}: {code} {errors or said}")
         return code
 
 

@@ -138,7 +138,7 @@ def _wake(environment: Environment, pick: random.Random) -> None:
         and environment.plan.managers > 1
     ):
         environment.problems.append(
-            f"`make wake` leaves {len(machines.asleep)} machines asleep"
+            f"`wake` leaves {len(machines.asleep)} machines asleep"
         )
 
 

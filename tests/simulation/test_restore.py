@@ -1,4 +1,4 @@
-"""`make restore` on hosts in memory, with the sandbox's disks and snapshots."""
+"""`restore` on hosts in memory, with the sandbox's disks and snapshots."""
 
 import asyncio
 import re
@@ -89,7 +89,7 @@ def test_the_snapshot_of_an_up_is_not_taken_for_the_last_backup(
     assert virtual_time.run(story.restore("")) == 0
 
     assert story.volumes.read("shop_db")[0] == _ROWS[_BEFORE_UP]
-    assert f"FROM={_TUESDAY} is the newest backup" in "".join(capsys.readouterr())
+    assert f"--from {_TUESDAY} is the newest backup" in "".join(capsys.readouterr())
 
 
 def test_new_defaults_restore_the_snapshot_of_an_up_only_by_name(
@@ -123,7 +123,7 @@ def test_a_restore_fails_if_the_service_does_not_start_and_can_be_undone(story, 
     assert "Restored" not in output
 
     story.volumes.failing_tasks = 0
-    (advice,) = re.findall(r"restore VOLUME=shop_data FROM=(.*?)'", output)
+    (advice,) = re.findall(r"restore --volume shop_data --from (.*?)'", output)
     assert virtual_time.run(story.restore(advice)) == 0
     assert story.volumes.read("shop_db")[: len(rows)] == rows
 

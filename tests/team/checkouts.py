@@ -123,9 +123,8 @@ class Checkout:
         words = shlex.split(line)
         if cloud:
             words[1:1] = ["--cloud", cloud]
-        caller = cli.Caller("azure-swarm")
         print(f"{self.name}$ azure-swarm {line}")
-        return self._record(lambda: cli.main(words, caller), self.folder, answer)
+        return self._record(lambda: cli.main(words), self.folder, answer)
 
     def must(self, line, answer=None, cloud="azure"):
         """Run a command that must succeed."""

@@ -321,7 +321,7 @@ def test_the_checks_log_in_and_read_over_https(lab):
     newcomer = Newcomer(lab)
     main = (
         "import sys; from azure_swarm.cli import main; "
-        "sys.exit(main.main(sys.argv[1:], main.Caller('azure-swarm')))"
+        "sys.exit(main.main(sys.argv[1:]))"
     )
     doctor = [sys.executable, "-c", main, "doctor", "-s", "prod", "--cloud", "azure"]
 

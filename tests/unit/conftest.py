@@ -1,7 +1,4 @@
-"""Every test runs in the project's folder, and connects only to this machine.
-
-Those of the sandbox are left out where the folder sandbox/ is missing.
-"""
+"""Every test runs in the project's folder, and connects only to this machine."""
 
 import pathlib
 import socket
@@ -9,8 +6,6 @@ import socket
 import pytest
 
 _ROOT = pathlib.Path(__file__).parents[2]
-
-collect_ignore = [] if (_ROOT / "sandbox").is_dir() else ["sandbox"]
 
 
 @pytest.fixture(autouse=True)

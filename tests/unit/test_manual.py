@@ -90,7 +90,7 @@ def list_unknown_messages():
 
 def list_named_pages(root):
     """List the pages and headings that the source in a folder refers to."""
-    folders = ("azure_swarm", "components", "sandbox", "stacks", "tools")
+    folders = ("azure_swarm", "components", "stacks", "tools")
     texts = [
         file.read_text() for folder in folders for file in (root / folder).rglob("*.py")
     ]
@@ -145,7 +145,7 @@ def test_the_index_leads_to_every_page():
 
     assert "](docs/README.md)" in manual.read_page("README.md")
     # package.md describes the wheel, and components.md forwards a link of released versions.
-    assert pages - {*linked} == {"README.md", "package.md", "components.md"}
+    assert pages - {*linked} == {"README.md", "package.md"}
 
 
 @pytest.mark.parametrize("folder", ["api", "adr"])
@@ -181,16 +181,10 @@ def test_only_the_upgrade_guide_and_the_reference_describe_the_older_defaults():
     assert pages == {"upgrade.md", "settings.md"}
 
 
-def test_the_commands_that_are_said_to_have_no_make_target_have_none():
-    sentence = re.search(r".*have no target", manual.read_page("docs/install.md"))[0]
-    named = set(re.findall(r"`(\w+)`", sentence))
-
-    assert named
-    assert named <= {*commands.list_names()} - {*offers.read_help(ROOT)}
-
-
 def test_the_makefile_has_every_command():
-    used = {words[0] for page in manual.PAGES for words in list_printed(page, "make")}
+    # The changelog also names the targets that are gone.
+    pages = {*manual.PAGES} - {"CHANGELOG.md"}
+    used = {words[0] for page in pages for words in list_printed(page, "make")}
 
     assert used - {*offers.read_help(ROOT)} == set()
 
@@ -198,11 +192,12 @@ def test_the_makefile_has_every_command():
 @pytest.mark.parametrize("page", manual.PAGES)
 def test_every_command_has_these_options_and_settings(page):
     settings = _read_config("Pulumi.yaml")
-    for arguments in list_printed(page, "azure-swarm"):
-        name, *words = global_options.put_command_first(arguments)
+    printed = [*list_printed(page, "azure-swarm"), *list_printed(page, "./azure-swarm")]
+    for arguments in printed:
+        leading, (name, *words) = global_options.split(arguments)
         if name not in ("--help", "COMMAND"):
             assert name in commands.list_names()
-            parsing.parse("azure-swarm", name, name, words)
+            parsing.parse("azure-swarm", name, [*leading, *words])
         if words[:2] == ["config", "set"]:
             key = next(word for word in words[2:] if not word.startswith("-"))
             assert re.match(r"\w+", key)[0] in settings

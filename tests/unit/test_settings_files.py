@@ -65,7 +65,7 @@ def test_an_account_in_clear_text_is_refused(accounts, tmp_path):
         tmp_path, f"config:\n  azure-swarm:registryAccounts: {accounts}\n"
     ) == (
         "Pulumi.dev.yaml: azure-swarm:registryAccounts must be encrypted; set each account with "
-        "sandbox/run pulumi config set --secret "
+        "./azure-swarm pulumi config set --secret "
         "--path 'registryAccounts[\"SERVER\"]' -s dev."
     )
 

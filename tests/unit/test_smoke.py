@@ -4,6 +4,7 @@ The sandbox runs its steps.
 """
 
 import json
+import re
 import subprocess
 import tempfile
 
@@ -122,7 +123,7 @@ def test_nothing_is_deployed_without_a_yes(azure, monkeypatch):
 
     assert "in northeurope" in questions[0]
     assert "at most 2.00 USD" in questions[0]
-    assert azure.log == [".venv/bin/python -m tools.record cost"]
+    assert [line.split()[:2] for line in azure.log] == [["./azure-swarm", "cost"]]
 
 
 def test_what_azure_will_refuse_is_said_before_the_question(azure, capsys):
@@ -150,7 +151,7 @@ def test_a_price_may_be_unknown(azure, monkeypatch):
 
 
 def test_refused_settings_are_explained_in_one_sentence(azure, capsys):
-    azure.failing = "tools.record cost"
+    azure.failing = "./azure-swarm cost"
     azure.error = (
         "azure-swarm: operatorNetworks[0] must be an IPv4 network; "
         "got '2001:db8::1/32'.\n"
@@ -206,8 +207,8 @@ def test_a_failure_leaves_one_file_with_the_cause_and_no_secret(azure, monkeypat
     for fact in ("## deploy", "abc1234", "location: northeurope", "urn::net-group"):
         assert fact in text
     assert "20.1.2.3" not in text
-    commands = [line.split()[-2] for line in azure.log if line.startswith("make")]
-    assert commands == ["up", "doctor", "down"]
+    commands = re.findall(r"(?:directory|azure-swarm) (\w+)", "\n".join(azure.log))
+    assert commands == ["cost", "up", "doctor", "down"]
 
 
 def test_a_resource_group_that_is_left_is_named(azure, monkeypatch, capsys):

@@ -7,8 +7,8 @@ with its rules and its subnet.
 import runpy
 
 from azure_swarm.providers import kit
-from sandbox import arm, packet_filter
-from sandbox.types import compute, network
+from azure_swarm.sandbox import arm, packet_filter
+from azure_swarm.sandbox.types import compute, network
 
 
 def _accept(rule: packet_filter.Rule) -> None:
@@ -27,4 +27,4 @@ if __name__ == "__main__":
         covered.check = _check  # type: ignore[assignment,method-assign]
     network.Subnet.validate = arm.ArmType.validate  # type: ignore[method-assign]
     packet_filter.refuse_uncovered = _accept
-    runpy.run_module("sandbox.plugin", run_name="__main__", alter_sys=True)
+    runpy.run_module("azure_swarm.sandbox.plugin", run_name="__main__", alter_sys=True)

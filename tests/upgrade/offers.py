@@ -1,83 +1,84 @@
-"""What a release offers: settings, commands with their variables and options, classes."""
+"""Reads the names that a manual shows: settings, commands, options, files and classes."""
 
 import ast
-import contextlib
 import dataclasses
 import importlib
 import inspect
-import io
 import pathlib
 import re
-import runpy
 import subprocess
-import sys
-import warnings
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
-from unittest import mock
 
 import yaml
 
-from tools.operate import commands
-
-_PROGRAMS = (
-    "azure_swarm.compose",
-    "azure_swarm.compose.reference",
-    "sandbox.sweep",
-    "tools.operate",
-    "tools.record",
+# What a user reads and copies. The other pages explain decisions and earlier releases.
+_MANUAL = (
+    "README.md",
+    "docs/*.md",
+    "docs/api/*.md",
+    "examples/*/*.md",
+    "examples/**/*.py",
 )
-"""The programs whose `--help` people read."""
+_CODE = re.compile(r"```.*?```|`[^`]+`", re.DOTALL)
+_TARGET = re.compile(r"^  ([a-z-]+) +(.*)$", re.MULTILINE)
 _VARIABLE = re.compile(r"\b([A-Z][A-Z_]*)=")
-_MAKE = re.compile(r"(?:^|`)make ([a-z-]+)([^`#\n]*)", re.MULTILINE)
 
 Fields = Mapping[str, bool]
 """The fields of a class or the parameters of a function, and whether they are required."""
 
 
-def read_settings(text: str) -> dict[str, str]:
-    """Return the types of the settings in a Pulumi.yaml."""
-    return {
-        key: setting.get("type")
-        for key, setting in yaml.safe_load(text)["config"].items()
-    }
+def read_code(root: pathlib.Path) -> str:
+    """Return the code in the manual of a checkout, and the programs of its examples."""
+    parts = []
+    for pattern in _MANUAL:
+        for file in root.glob(pattern):
+            text = file.read_text()
+            parts += _CODE.findall(text) if file.suffix == ".md" else [text]
+    return "\n".join(parts)
+
+
+def read_settings(root: pathlib.Path) -> dict[str, str]:
+    """Return the types of the settings in a checkout's Pulumi.yaml."""
+    settings = yaml.safe_load((root / "Pulumi.yaml").read_text())["config"]
+    return {key: setting.get("type") for key, setting in settings.items()}
 
 
 def read_help(root: pathlib.Path) -> dict[str, str]:
     """Return what `make help` says in a checkout, by target."""
-    done = subprocess.run(
-        ["make", "help"], cwd=root, capture_output=True, encoding="utf-8", check=True
-    )
-    return dict(re.findall(r"^  ([a-z-]+) +(.*)$", done.stdout, re.MULTILINE))
+    return dict(_TARGET.findall(_run_help(root)))
 
 
-def read_make_targets(
-    root: pathlib.Path, documents: Iterable[str]
-) -> dict[str, set[str]]:
-    """Return the targets of `make help`, with the variables that it or a document names."""
-    targets = {
-        target: set(_VARIABLE.findall(text)) for target, text in read_help(root).items()
+def _run_help(root: pathlib.Path) -> str:
+    return subprocess.check_output(["make", "help"], cwd=root, encoding="utf-8")
+
+
+def read_make_targets(root: pathlib.Path) -> dict[str, set[str]]:
+    """Return the targets that `make help` offers to users, with their variables."""
+    text = _run_help(root).partition("For developers")[0]
+    shared = {*_VARIABLE.findall(text.partition("\n\n")[0])}
+    return {
+        target: shared | {*_VARIABLE.findall(summary)}
+        for target, summary in _TARGET.findall(text)
     }
-    for text in documents:
-        for target, words in _MAKE.findall(text):
-            if target in targets:
-                targets[target] |= {*_VARIABLE.findall(words)}
-    return targets
 
 
-def read_used_variables(makefile: str) -> dict[str, set[str]]:
-    """Return the variables that each target reads: in its recipe, or as its options."""
-    recipes = re.findall(r"^([a-z-]+):.*## .*\n((?:\t.*\n)*)", makefile, re.MULTILINE)
-    used = {target: set(re.findall("[A-Z]+", recipe)) for target, recipe in recipes}
-    for name in commands.list_names():
-        options = _get_declaration(name).options
-        used[name] = {option.variable for option in options}
-    return used
+def list_commands(root: pathlib.Path) -> set[str]:
+    """List the commands of docs/commands.md, alone and with each option, as in `logs -f`."""
+    shared, *sections = re.split(r"(?m)^### ", (root / "docs/commands.md").read_text())
+    commands = set()
+    for section in [f"COMMAND\n{shared}", *sections]:
+        name = section.partition("\n")[0]
+        cells = "".join(re.findall(r"(?m)^\| (`.*?`) \|", section))
+        flags = re.findall(r"`(-[\w-]+)", cells)
+        commands |= {f"azure-swarm {name} {flag}".strip() for flag in ["", *flags]}
+    return commands
 
 
-def _get_declaration(name: str) -> Any:
-    """Return a command's declaration. The oldest releases have it only in its module."""
-    return getattr(commands.load(name), "COMMAND", None) or commands.describe(name)[1]
+def list_files(root: pathlib.Path) -> set[str]:
+    """List the files of a checkout that its manual names with their folders."""
+    paths = re.findall(r"(?<![\w./-])\w[\w.-]*(?:/[\w.-]+)+", read_code(root))
+    return {path for path in paths if (root / path).is_file()}
 
 
 def list_compose_keys(text: str) -> set[str]:
@@ -85,36 +86,6 @@ def list_compose_keys(text: str) -> set[str]:
     docs/api/compose-keys.md has.
     """
     return set(re.findall(r"^\| `([^`]+)` \| honoured", text, re.MULTILINE))
-
-
-def read_options() -> dict[str, list[str]]:
-    """Return the options and subcommands in the `--help` of every command."""
-    return {
-        " ".join(words): offered
-        for program in _PROGRAMS
-        for words, offered in _read_usage(program)
-    }
-
-
-def _read_usage(*words: str) -> Iterator[tuple[tuple[str, ...], list[str]]]:
-    output = io.StringIO()
-    with (
-        mock.patch.object(sys, "argv", [*words, "--help", "--all"]),
-        contextlib.redirect_stdout(output),
-    ):
-        # Python warns of modules that are imported already.
-        with contextlib.suppress(SystemExit), warnings.catch_warnings(action="ignore"):
-            runpy.run_module(words[0], run_name="__main__")
-    text = output.getvalue()
-    options = re.findall(r"^  (?:-\w, )?(--[a-z][a-z-]+)", text, re.MULTILINE)
-    subcommands = re.findall(r"^    ([a-z][a-z-]+)(?:  |$)", text, re.MULTILINE)
-    if words[0] == "tools.operate" and words[1:] and words[-1] in commands.list_names():
-        # The help does not show the flags of positional options.
-        declared = _get_declaration(words[-1]).options
-        options += [option.flag for option in declared if option.is_positional]
-    yield words, sorted({*options, *subcommands})
-    for subcommand in subcommands:
-        yield from _read_usage(*words, subcommand)
 
 
 def read_page(text: str) -> dict[str, Fields]:
@@ -170,23 +141,15 @@ def _list_fields(node: ast.ClassDef | ast.FunctionDef) -> Iterator[tuple[str, bo
 
 
 def list_broken(offered: Mapping[str, Fields]) -> Iterator[str]:
-    """Yield the fields that are gone, also with their class or function, and those that
-    are required now.
-    """
+    """Yield `Class.field` for each field that is gone, or that is required now."""
     for name, fields in offered.items():
         module, _, class_name = name.rpartition(".")
         found = _find_fields(
             getattr(importlib.import_module(module), class_name, object)
         )
-        yield from (
-            f"{name} has no {field} any more." for field in fields if field not in found
-        )
-        required = [
-            field
-            for field, is_required in found.items()
-            if is_required and not fields.get(field)
-        ]
-        yield from (f"{name} needs {field} now." for field in required)
+        gone = fields.keys() - found.keys()
+        required = {field for field in found if found[field] and not fields.get(field)}
+        yield from (f"{class_name}.{field}" for field in gone | required)
 
 
 def _find_fields(found: Any) -> Fields:

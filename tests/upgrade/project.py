@@ -17,7 +17,7 @@ from unittest import mock
 
 import yaml
 
-from sandbox import home
+from azure_swarm.sandbox import home
 from tests import certificates
 from tests.sandbox import pulumi_project
 from tests.upgrade import releases, swarm_file, world

@@ -6,7 +6,6 @@ nothing.
 """
 
 import argparse
-import json
 import lzma
 import pathlib
 import shutil
@@ -14,7 +13,7 @@ import subprocess
 import sys
 import tempfile
 
-from tests.upgrade import offers, project, releases
+from tests.upgrade import project, releases
 
 _STACKS = pathlib.Path(__file__).parent / "stacks"
 """The settings of environments that turn on what the repository's own ones do not."""
@@ -38,7 +37,7 @@ _FILES = (
     ":(glob)docs/**/*.md",
     ":(glob)docs/*.yaml",
     ":(glob)docs/*.json",
-    *("azure_swarm", "components", "examples", "sandbox", "stacks", "tools"),
+    *("azure-swarm", "azure_swarm", "components", "examples", "stacks", "tools"),
 )
 
 
@@ -91,7 +90,7 @@ def _list_names(checkout: pathlib.Path) -> list[str]:
     """List what is recorded of every new release. A stack follows the source of its images."""
     settings = [*checkout.glob("Pulumi.*.yaml"), *sorted(_STACKS.glob("Pulumi.*.yaml"))]
     stacks = [file.name.split(".")[1] for file in settings]
-    return ["compose", "files", "options", *stacks, "team"]
+    return ["compose", "files", *stacks, "team"]
 
 
 def _record(
@@ -119,11 +118,6 @@ def _run(*command: str) -> bytes:
 
 
 def _record_here(folder: pathlib.Path, name: str) -> None:
-    if name == "options":
-        text = json.dumps(offers.read_options(), indent=1)
-        (folder / "options.json").write_text(text + "\n")
-        return
-
     first_release, stack = releases.split_name(f"{folder.name}/{name}")
     with tempfile.TemporaryDirectory(prefix="stack-") as temporary:
         if first_release == folder.name:

@@ -1,24 +1,31 @@
-"""Reads the signatures of the library's exported names.
+"""Reads the signatures of the library's documented modules.
 
 This file also runs as a script in the folder of a release, so it uses only the standard
 library.
 """
 
+import annotationlib
 import importlib
 import inspect
 import json
 import os
-import pathlib
 import subprocess
 import sys
 
+_MODULES = (
+    "azure_swarm",
+    "azure_swarm.speed",
+    "azure_swarm.stacks",
+    "azure_swarm.stacks.outputs",
+    "azure_swarm.testing",
+)
 _POSITIONAL = ("POSITIONAL_ONLY", "POSITIONAL_OR_KEYWORD")
 
 
 def read(folder):
-    """Return the parameters of each name that a package in the folder lists in `__all__`.
+    """Return the parameters of each public name of these modules in a folder.
 
-    The public attributes of exported classes are included.
+    The public attributes of classes are included.
     """
     done = subprocess.run(
         [sys.executable, "-P", __file__],
@@ -30,26 +37,33 @@ def read(folder):
     return json.loads(done.stdout)
 
 
-def list_breaking_changes(released, current):
-    """Yield a sentence for each change that would make an existing call fail."""
+def list_broken(released, current, shown):
+    """Yield the names and parameters whose change would make an existing call fail.
+
+    Only the names and parameters among the words `shown` count.
+    """
     for name, before in released.items():
+        if not {*name.split(".")} <= shown:
+            continue
         if name not in current:
-            yield f"{name} was removed."
+            yield name
             continue
 
         after = current[name]
-        for parameter in sorted({*before["names"]} - {*after["names"]}):
-            yield f"{name} no longer accepts {parameter}."
-        for parameter in sorted({*after["required"]} - {*before["required"]}):
-            yield f"{name} now requires {parameter}."
+        gone = ({*before["names"]} - {*after["names"]}) & shown
+        required = {*after["required"]} - {*before["required"]}
+        yield from (f"{name}({parameter})" for parameter in gone | required)
         if after["positional"][: len(before["positional"])] != before["positional"]:
-            yield f"{name} has different positional parameters."
+            yield name
 
 
 def describe(value):
     """Return the names of all, of the required, and of the positional parameters."""
     try:
-        parameters = inspect.signature(value).parameters.values()
+        # Some annotations name classes that only type checkers import.
+        unevaluated = annotationlib.Format.STRING
+        signature = inspect.signature(value, annotation_format=unevaluated)
+        parameters = signature.parameters.values()
     except TypeError, ValueError:
         parameters = []
     named = [one for one in parameters if not one.kind.name.startswith("VAR_")]
@@ -61,13 +75,14 @@ def describe(value):
 
 
 def _list_exports():
-    library = pathlib.Path("azure_swarm")
-    for file in [*library.rglob("__init__.py"), library / "testing.py"]:
-        if "__all__" not in file.read_text():
-            continue
-        module_name = ".".join(file.with_suffix("").parts).removesuffix(".__init__")
+    for module_name in _MODULES:
         module = importlib.import_module(module_name)
-        for name in module.__all__:
+        own = [
+            name
+            for name, value in vars(module).items()
+            if getattr(value, "__module__", None) == module_name and name[0] != "_"
+        ]
+        for name in getattr(module, "__all__", own):
             value = getattr(module, name)
             yield f"{module_name}.{name}", value
             members = inspect.getmembers(value) if inspect.isclass(value) else []

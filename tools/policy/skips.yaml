@@ -40,7 +40,7 @@
     service of the subscription, and its patches would change a host without changing its generation.
 - ids: [CKV2_AZURE_12]
   reason: >-
-    A host is replaced, not restored. `make backup` takes snapshots of the disk with the volumes (docs/adr/volumes.md).
+    A host is replaced, not restored. `azure-swarm backup` takes snapshots of the disk with the volumes (docs/adr/volumes.md).
 - ids: [CKV_AZURE_35, CKV_AZURE_36, CKV_AZURE_59, CKV2_AZURE_33]
   reason: >-
     The storage account of a registry answers on the internet, but only to the identity of the registry's host. A rule for the

@@ -9,7 +9,7 @@ import sys
 from collections.abc import Sequence
 
 from azure_swarm import operate
-from azure_swarm.cli import commands, global_options
+from azure_swarm.cli import commands, declarations, global_options
 from azure_swarm.operate import projects
 
 _CLOUDS = ("sandbox", "azure")
@@ -52,7 +52,7 @@ def _list_next(before: Sequence[str], typed: str) -> list[str]:
         return _list_before_command(words)
 
     name = words[0]
-    options = commands.describe(name)[1].list_options()
+    options = declarations.COMMANDS[name].list_options()
     flags = [option.flag for option in options]
     flag = "--stack" if before[-1] == "-s" else before[-1]
     if flag in ("--stack", "--from") and name not in ("cp", "restore"):

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from azure_swarm.operate import messages
 from azure_swarm.operate.health.observations import Host, Observation
 from azure_swarm.operate.hosts.recovery import make_renewal_command
-from azure_swarm.providers.swarm.transport.absence import make_recovery_command
+from azure_swarm.providers.swarm.transport.manager_errors import make_recovery_command
 
 _LOST = "The swarm has lost its quorum."
 # https://github.com/moby/moby/issues/36852

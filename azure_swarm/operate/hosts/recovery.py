@@ -22,14 +22,14 @@ from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.membership import unlocking
 from azure_swarm.providers.swarm.services import restart_stopped, slow_starts
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.absence import (
-    QuorumLost,
-    make_recovery_command,
-)
 from azure_swarm.providers.swarm.transport.hosts import (
     EngineError,
     Hosts,
     HostUnreachable,
+)
+from azure_swarm.providers.swarm.transport.manager_errors import (
+    QuorumLost,
+    make_recovery_command,
 )
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,

@@ -1,4 +1,4 @@
-"""A scheduled job on a real engine: `make status`, `doctor`, `restart`, and old runs."""
+"""A scheduled job on a real engine: `status`, `doctor`, `restart`, and old runs."""
 
 import asyncio
 import shlex

@@ -115,7 +115,7 @@ class Environment(environment.Environment):
     )
 
     def up(self) -> int:
-        """Run `make up`, while the tasks write."""
+        """Run `up`, while the tasks write."""
         before = self.deployed
         self.ups += 1
         self.world.volumes.begin(self.plan)
@@ -132,7 +132,7 @@ class Environment(environment.Environment):
         return self.code
 
     def recover(self, to: str) -> int:
-        """Run `make recover`, perhaps with a new host for the data disk."""
+        """Run `recover`, perhaps with a new host for the data disk."""
         return self._operate("recover", functools.partial(recover.run, to=to))
 
     def back_up(self) -> None:
@@ -147,7 +147,7 @@ class Environment(environment.Environment):
             self.world.volumes.read_backup = copy.deepcopy(self.world.volumes.disk).copy
 
     def restore(self, volume: str) -> int:
-        """Run `make restore`."""
+        """Run `restore`."""
         command = functools.partial(restore.run, names=[volume], source=_BACKUP)
         return self._operate("restore", command)
 
@@ -207,7 +207,7 @@ class Environment(environment.Environment):
         except Exception as error:
             place = traceback.extract_tb(error.__traceback__)[-1]
             self.problems.append(
-                f"`make {name}` ends with {error!r} in {place.name} "
+                f"`{name}` ends with {error!r} in {place.name} "
                 f"({place.filename}:{place.lineno})"
             )
             return 1

@@ -191,7 +191,7 @@ def _hang_storage(environment: Environment, pick: random.Random) -> None:
 
 
 def _damage(method: str) -> _Happening:
-    """Return a mishap after which the guides advise `make refresh`."""
+    """Return a mishap after which the guides advise `refresh`."""
 
     def damage(environment: Environment, pick: random.Random) -> None:
         _schedule(environment, pick, method)

@@ -125,7 +125,7 @@ def test_the_role_changes_only_the_types_of_the_catalogue_and_deployments():
     }
 
     assert changed - {type_.arm_type for type_ in catalogue.TYPES.values()} == {
-        # `make backup` creates them, and no program does.
+        # `backup` creates them, and no program does.
         "Microsoft.Compute/snapshots",
         # `--admit` writes one rule alone.
         "Microsoft.Network/networkSecurityGroups/securityRules",

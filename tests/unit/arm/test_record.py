@@ -1,6 +1,5 @@
 """The commands that show what an environment consists of, without deploying it."""
 
-import dataclasses
 import json
 import pathlib
 import shutil
@@ -13,17 +12,13 @@ from azure_swarm.arm import catalogue, template
 from azure_swarm.operate import settings_files
 from tests import command_line
 from tests.unit.stacks import environments as deployed
-from tools import record
 
-_EVERY_COMMAND = pytest.mark.parametrize(
-    "command", ["list", "template", "cost", "policy"]
-)
+_EVERY_COMMAND = pytest.mark.parametrize("command", ["record", "arm", "cost", "policy"])
 
 
 def run(words):
-    """Run `python -m tools.record` for the project in the working folder."""
-    caller = dataclasses.replace(record.CALLER, folder=None)
-    return command_line.main(words, pathlib.Path.cwd(), caller=caller)
+    """Run a command for the project in the working folder."""
+    return command_line.main(words, pathlib.Path.cwd())
 
 
 @pytest.fixture
@@ -58,7 +53,7 @@ def test_an_unknown_environment_is_refused_in_one_sentence(command, capsys):
     assert run([command, "--stack", "live"]) == 1
     assert capsys.readouterr() == (
         "",
-        "azure-swarm: STACK must be one of dev, prod, staging, test, "
+        "azure-swarm: -s must be one of dev, prod, staging, test, "
         "which have a Pulumi.<stack>.yaml; got 'live'.\n",
     )
 
@@ -66,7 +61,7 @@ def test_an_unknown_environment_is_refused_in_one_sentence(command, capsys):
 def test_settings_can_be_changed_on_the_command_line(capsys):
     code = run(
         [
-            "list",
+            "record",
             "--stack",
             "dev",
             "--azure",
@@ -104,7 +99,7 @@ def test_settings_can_be_changed_on_the_command_line(capsys):
 def test_a_bad_setting_on_the_command_line_is_not_blamed_on_a_file(
     word, sentence, capsys
 ):
-    assert run(["list", "--stack", "dev", word]) == 1
+    assert run(["record", "--stack", "dev", word]) == 1
     assert capsys.readouterr().err == f"azure-swarm: On the command line: {sentence}\n"
 
 
@@ -115,7 +110,7 @@ def test_settings_of_azure_native_keep_their_namespace(monkeypatch):
     }
     monkeypatch.setattr(settings_files, "read", lambda *_: settings)
 
-    assert run(["list", "--stack", "dev", "applications=[]"]) == 0
+    assert run(["record", "--stack", "dev", "applications=[]"]) == 0
 
 
 def test_a_broken_file_is_refused_in_one_sentence(capsys, monkeypatch):
@@ -124,27 +119,27 @@ def test_a_broken_file_is_refused_in_one_sentence(capsys, monkeypatch):
 
     monkeypatch.setattr(settings_files, "read", refuse)
 
-    assert run(["list", "--stack", "dev"]) == 1
+    assert run(["record", "--stack", "dev"]) == 1
     assert capsys.readouterr().err == "azure-swarm: Pulumi.dev.yaml: it is broken.\n"
 
 
 def test_the_json_list_has_the_content_of_the_yaml_list(capsys):
-    assert run(["list", "--json", "--azure", "applications=[]"]) == 0
+    assert run(["record", "--json", "--azure", "applications=[]"]) == 0
     resources = json.loads(capsys.readouterr().out)
 
-    assert run(["list", "--azure", "applications=[]"]) == 0
+    assert run(["record", "--azure", "applications=[]"]) == 0
     assert resources == yaml.safe_load(capsys.readouterr().out)
 
 
 def test_with_json_an_error_is_json_too(capsys):
-    assert run(["list", "--json", "managers=2"]) == 1
+    assert run(["record", "--json", "managers=2"]) == 1
     assert json.loads(capsys.readouterr().out)["error"].endswith(
         "must be 1, 3, 5 or 7; got 2."
     )
 
 
 def test_template_prints_the_template_and_the_commands_that_deploy_it(capsys):
-    assert run(["template", "--stack", "test"]) == 0
+    assert run(["arm", "--stack", "test"]) == 0
 
     printed = capsys.readouterr()
     assert json.loads(printed.out) == template.make_template(

@@ -176,7 +176,7 @@ def test_a_preview_names_what_closes_and_what_has_no_effect(
 
     assert said == [
         "publicPorts keeps TCP port 15432 of app_db closed to the internet. To connect, "
-        "run: make forward SERVICE=app_db PORT=15432:5432",
+        "run: ./azure-swarm forward --service app_db --port 15432:5432",
         "This update closes TCP port 15432 of app_db to the internet.",
         "The entry 5432 of publicPorts has no effect: no service publishes it. "
         "The published ports are [15432].",

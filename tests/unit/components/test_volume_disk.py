@@ -5,7 +5,8 @@ import yaml
 
 from azure_swarm import AccessOptions, Cluster, testing
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import compose_stack, volume_disk
+from azure_swarm.components.swarm import compose_stack
+from azure_swarm.components.swarm.volumes import disk_volumes
 
 _STORAGE = {"storage": "true"}
 _HOSTS = [
@@ -21,7 +22,7 @@ def put(folder, hosts=_HOSTS, **services):
     file.write_text(
         yaml.safe_dump({"services": services, "volumes": {"data": {}, "more": {}}})
     )
-    return volume_disk.put_on_disk(
+    return disk_volumes.put_on_disk(
         {"shop": compose_stack.read_compose_files("shop", [str(file)]).model}, hosts
     )
 

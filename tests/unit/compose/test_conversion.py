@@ -164,7 +164,7 @@ def test_the_local_ports_of_a_service_share_one_notice(tmp_path):
 
     assert "86, 87 and 3 more on every IP address" in notice.reason
     assert "closed to the internet" in notice.reason
-    assert notice.reason.endswith("'make forward SERVICE=a PORT=8080:90'")
+    assert notice.reason.endswith("'./azure-swarm forward --service a --port 8080:90'")
 
 
 def test_an_image_from_a_variable_that_is_not_set_names_it(tmp_path):

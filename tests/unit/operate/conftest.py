@@ -1,4 +1,4 @@
-"""Every test has a home of its own: the commands change ~/.ssh, where `make context`
+"""Every test has a home of its own: the commands change ~/.ssh, where `context`
 has put the developer's names.
 
 None works on the developer's Pulumi states, and none asks Azure.
@@ -31,7 +31,7 @@ def without_azure(monkeypatch):
 
 @pytest.fixture
 def sandbox_shell(own_home, tmp_path, monkeypatch):
-    """Choose the sandbox's backend, as `sandbox/run` does, and return its home."""
+    """Choose the sandbox's backend, as `azure-swarm sandbox` does, and return its home."""
     monkeypatch.setenv("SANDBOX_HOME", str(tmp_path))
     monkeypatch.setenv("PULUMI_BACKEND_URL", f"file://{tmp_path}/state?metadata=skip")
     return tmp_path

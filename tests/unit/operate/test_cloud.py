@@ -4,24 +4,14 @@ import os
 
 import pytest
 
-from azure_swarm.cli import commands
+from azure_swarm.cli import commands, declarations, schema
 from tests import command_line
-from tools import operate as older
 
 ALL = [
     name
-    for name in commands.list_names()
-    if commands.describe(name)[1].scope is commands.Scope.STACK
+    for name, command in declarations.COMMANDS.items()
+    if command.scope is schema.Scope.STACK
 ]
-# A new command counts as one that changes the stack, until it is listed here.
-LOOKING = {
-    *("audit", "backups", "doctor", "fit", "logs", "names", "page", "status", "url"),
-    *("cp", "drift", "releases", "run"),
-    *("context", "context-rm", "exec", "forward", "ssh", "ssh-config"),
-    # Pulumi itself asks on both clouds.
-    *("pulumi", "setup"),
-}
-CHANGING = sorted(set(ALL) - LOOKING)
 TEAM = "azblob://team"
 
 
@@ -43,10 +33,6 @@ def runs(tmp_path, monkeypatch):
     for name in ALL:
         monkeypatch.setattr(commands.load(name), "run", run)
     return seen
-
-
-def run_older(*words):
-    return command_line.main(words, caller=older.CALLER)
 
 
 @pytest.mark.parametrize("name", ALL)
@@ -94,33 +80,3 @@ def test_a_program_of_its_own_names_its_cloud_until_the_sandbox_has_the_stack(
     state.parent.mkdir(parents=True)
     state.touch()
     assert command_line.main(["down"], tmp_path) == 0
-
-
-@pytest.mark.parametrize("name", CHANGING)
-def test_the_older_name_changes_nothing_outside_the_sandbox(name, runs, capsys):
-    assert run_older(name, "--stack", "test") == 1
-
-    assert "To work on Azure, use --cloud azure" in capsys.readouterr().err
-    assert runs == []
-
-
-@pytest.mark.parametrize(
-    "backend", ["", TEAM, "file://~", "file://{home}", "file://{home}/state-of-prod"]
-)
-def test_the_older_name_looks_at_azure_for_any_other_backend(
-    backend, runs, tmp_path, monkeypatch, capsys
-):
-    monkeypatch.setenv("PULUMI_BACKEND_URL", backend.format(home=tmp_path / "sandbox"))
-
-    assert run_older("status", "--stack", "test") == 0
-
-    assert capsys.readouterr().err.endswith("so this command reads from Azure.\n")
-    assert runs[0][0] == "azure"
-
-
-def test_the_older_name_needs_no_option_in_the_sandbox(runs, tmp_path, monkeypatch):
-    monkeypatch.setenv("PULUMI_BACKEND_URL", f"file://{tmp_path}/sandbox/state")
-
-    assert run_older("down", "--stack", "test") == 0
-
-    assert runs[0][0] == "sandbox"

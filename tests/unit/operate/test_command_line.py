@@ -4,7 +4,6 @@ import inspect
 import json
 import os
 import re
-import runpy
 import shlex
 import subprocess
 import sys
@@ -12,7 +11,7 @@ import sys
 import pytest
 
 from azure_swarm import operate
-from azure_swarm.cli import commands, global_options, main
+from azure_swarm.cli import commands, declarations, global_options
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.swarm.transport import manager_errors
@@ -20,8 +19,6 @@ from tests import checkout, command_line
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.commands.test_commands import make_pulumi
 from tests.unit.operate.hosts import test_power
-from tools import make
-from tools import operate as legacy
 
 
 @pytest.fixture(autouse=True)
@@ -93,8 +90,7 @@ def calls(monkeypatch):
 
 @pytest.mark.parametrize("name", commands.list_names())
 def test_the_examples_of_a_command_are_command_lines(name, calls):
-    docstring, _ = commands.describe(name)
-    examples = re.findall(r"^    azure-swarm ([^>\n]+)", docstring, re.MULTILINE)
+    examples = [line.partition(">")[0] for line in declarations.COMMANDS[name].examples]
 
     codes = [command_line.main(shlex.split(example)) for example in examples]
 
@@ -108,7 +104,7 @@ def test_the_examples_of_a_command_are_command_lines(name, calls):
         ("logs web", {"names": ["web"]}),
         ("logs --service web", {"names": ["web"]}),
         ("logs -fn 5 web db", {"names": ["web", "db"], "follow": True, "tail": "5"}),
-        ("logs --t 5 -t", {"names": None, "tail": "5", "timestamps": True}),
+        ("logs --ta 5 -t", {"names": None, "tail": "5", "timestamps": True}),
         ("status -w", {"watch": True}),
         ("up blog -y -v", {"application": "blog", "verbose": True}),
         ("restore a -s test b", {"names": ["a", "b"]}),
@@ -150,41 +146,20 @@ def test_global_options_may_precede_the_command(line, calls):
 
 
 @pytest.mark.parametrize(
-    ("line", "caller", "is_confirmed"),
-    [
-        ("backup", None, False),
-        ("backup -y", None, True),
-        ("-y backup", None, True),
-        ("backup", legacy.CALLER, True),
-        ("sleep", legacy.CALLER, False),
-    ],
+    ("line", "is_confirmed"),
+    [("backup", False), ("backup -y", True), ("-y backup", True)],
 )
-def test_only_yes_and_legacy_backups_skip_the_prompt(
-    line, caller, is_confirmed, monkeypatch
-):
+def test_only_yes_skips_the_prompt(line, is_confirmed, monkeypatch):
     def run(stack, **_options):
         return 0 if stack.cloud.confirm("Continue?") else 1
 
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     monkeypatch.setattr("builtins.input", lambda _prompt: "no")
     monkeypatch.setattr(commands.load("backup"), "run", run)
-    monkeypatch.setattr(commands.load("sleep"), "run", run)
 
-    code = command_line.main([*line.split(), "--cloud", "azure"], caller=caller)
+    code = command_line.main([*line.split(), "--cloud", "azure"])
 
     assert code == (0 if is_confirmed else 1)
-
-
-@pytest.mark.filterwarnings("ignore:.*found in sys.modules")
-def test_make_does_not_prompt_before_a_backup(monkeypatch):
-    callers = []
-    monkeypatch.setattr(sys, "argv", ["make", "backup"])
-    monkeypatch.setattr(main, "main", lambda _words, caller: callers.append(caller))
-
-    with pytest.raises(SystemExit):
-        runpy.run_module("tools.make", run_name="__main__")
-
-    assert callers[0].confirmed_commands == ("backup",)
 
 
 def test_the_help_hides_the_flag_of_a_positional_option(capsys):
@@ -240,7 +215,7 @@ def test_without_a_project_the_way_on_is_init(tmp_path, capsys):
     [
         ("azure-swarm", "'azure-swarm up -s prod'"),
         ("python -m azure_swarm", "'python -m azure_swarm up -s prod'"),
-        ("make", "'make up STACK=prod'"),
+        ("./azure-swarm", "'./azure-swarm up -s prod'"),
     ],
 )
 def test_a_hint_is_spelt_as_the_command_was(program, hint, monkeypatch, capsys):
@@ -308,8 +283,8 @@ def test_a_command_refuses_the_options_of_others(capsys):
     assert "unrecognized arguments: --host worker-0" in capsys.readouterr().err
 
 
-def test_the_value_of_a_variable_may_begin_with_a_dash(capsys):
-    assert command_line.main(make.make_arguments("logs", {"SINCE": "-5m"})) == 1
+def test_the_value_of_an_option_may_begin_with_a_dash(capsys):
+    assert command_line.main(["logs", "--since=-5m"]) == 1
     assert capsys.readouterr().err.endswith("; got '-5m'.\n")
 
 

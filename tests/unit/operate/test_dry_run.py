@@ -55,7 +55,7 @@ def test_what_only_pulumi_can_run_is_refused(file, text, tmp_path):
 
     assert str(raised.value) == (
         "This command needs a __main__.py that imports azure_swarm, and project shop "
-        "does not have one. To see its resources, run 'make preview'."
+        "does not have one. To see its resources, run './azure-swarm preview'."
     )
 
 

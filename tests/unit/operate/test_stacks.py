@@ -22,7 +22,6 @@ from tests.unit.operate.commands.test_sessions import home  # noqa: F401
 from tests.unit.operate.health import test_inspection
 from tests.unit.operate.hosts import test_power
 from tests.unit.operate.stack.test_state import make_secret
-from tests.unit.operate.test_cloud import LOOKING
 
 _OPTIONS = {
     "backups": {"as_json": False},
@@ -40,7 +39,21 @@ _EXPORTS = {"backups": [False], "context-rm": [], "names": [False], "url": [Fals
 # for `run`. test_cp.py counts for `cp`.
 @pytest.mark.usefixtures("home", "sandbox_shell")
 @pytest.mark.parametrize(
-    "name", sorted(LOOKING - {"cp", "fit", "page", "pulumi", "run", "setup"})
+    "name",
+    [
+        *(
+            "audit",
+            "backups",
+            "doctor",
+            "drift",
+            "logs",
+            "names",
+            "releases",
+            "status",
+            "url",
+        ),
+        *("context", "context-rm", "exec", "forward", "ssh", "ssh-config"),
+    ],
 )
 def test_a_command_that_only_looks_reads_the_state_once(name, monkeypatch):
     monkeypatch.setenv("SANDBOX_RECORD_ONLY", "1")

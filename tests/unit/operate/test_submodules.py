@@ -98,7 +98,7 @@ def clone(tmp_path, library, monkeypatch):
 def fetch():
     # The command sets environment variables, which must not reach later tests.
     with mock.patch.dict(os.environ):
-        return cli.main(["ci", "fetch-submodules"], cli.Caller("azure-swarm"))
+        return cli.main(["ci", "fetch-submodules"])
 
 
 def list_fetched():

@@ -8,8 +8,13 @@ from azure_swarm.operate import terminal
 @pytest.mark.parametrize(
     "lines",
     [
-        ["Run", "'make up STACK=prod'", "to fix the stack's", "hosts."],
-        ["Run", "'make run COMMAND='a b' STACK=prod'", "or", "'make up STACK=prod'."],
+        ["Run", "'./azure-swarm up -s prod'", "to fix the stack's", "hosts."],
+        [
+            "Run",
+            "'./azure-swarm run --command 'a b' -s prod'",
+            "or",
+            "'./azure-swarm up -s prod'.",
+        ],
         ["Run", "\"pulumi config set --path 'a[0]' b\"", "first."],
         ["To use it, run:", "cd deploy && pulumi config set a b"],
         ["  > azure-swarm logs --service web"],
@@ -31,8 +36,8 @@ def test_a_pipe_receives_whole_lines(capsys):
 
 
 def test_the_sentence_after_a_command_is_wrapped_although_it_has_quotes():
-    text = "Run 'make logs'. Services run until 'branch down'."
+    text = "Run './azure-swarm logs'. Services run until 'branch down'."
 
     wrapped = terminal.wrap(text, 26)
 
-    assert wrapped == "Run 'make logs'. Services\nrun until 'branch down'."
+    assert wrapped == "Run './azure-swarm logs'.\nServices run until 'branch\ndown'."

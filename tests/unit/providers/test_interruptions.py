@@ -61,7 +61,7 @@ def test_a_leave_interrupted_anywhere_can_be_taken_back(host, at, before):
     provider.create("Service", {"name": "web", "spec": _SPEC})
     _interrupt(provider, at, before, lambda: provider.delete(node))
 
-    # `make up` refreshes what the interrupted run was working on, and applies the
+    # `up` refreshes what the interrupted run was working on, and applies the
     # settings of today.
     observed = provider.read(node)
     if observed is None:
@@ -91,7 +91,7 @@ def test_a_join_interrupted_anywhere_is_finished_by_the_next(host, at, before):
 
 
 def _interrupt_join(at, before):
-    """Return a swarm with one manager and what `make up` knows of the second one after
+    """Return a swarm with one manager and what `up` knows of the second one after
     an interrupted join.
     """
     provider = swarm_provider.SwarmProvider("manager-0")
@@ -188,7 +188,7 @@ def test_a_service_whose_replacement_was_interrupted_runs_after_the_next_up():
     provider.delete(old)
     _interrupt(provider, 1, False, lambda: provider.create("Service", wanted))
 
-    # `make up` gives the new service an entry of its own. The update adopts the
+    # `up` gives the new service an entry of its own. The update adopts the
     # service, and deletes that entry last.
     with pytest.raises(kit.InitializationFailed) as found:
         provider.read(swarm_provider.Resource("Service", "web", wanted))

@@ -9,7 +9,7 @@ import json
 
 import pytest
 
-from azure_swarm import hints, operate
+from azure_swarm import operate
 from azure_swarm.cli.commands import backup, backups
 from azure_swarm.operate.health import last_backup
 from azure_swarm.operate.stack import state
@@ -153,18 +153,10 @@ def test_backups_are_found_after_the_loss_of_environment_and_state(
     assert capsys.readouterr().out.splitlines()[-1] == f"storageSource: {taken['id']}"
 
 
-@pytest.mark.parametrize(
-    ("program", "answer", "code"),
-    [
-        ("azure-swarm", "no", 1),
-        ("azure-swarm", "yes", 0),
-        ("make", "no", 1),
-    ],
-)
+@pytest.mark.parametrize(("answer", "code"), [("no", 1), ("yes", 0)])
 def test_on_azure_deleting_backups_needs_a_yes(
-    program, answer, code, stack, monkeypatch, capsys
+    answer, code, stack, monkeypatch, capsys
 ):
-    monkeypatch.setenv(hints.VARIABLE, json.dumps({"program": program}))
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     monkeypatch.setattr("sys.stdin", io.StringIO(answer))
     monkeypatch.setattr(AZURE, "make_manager", SANDBOX.make_manager)
@@ -258,7 +250,10 @@ def test_a_disk_is_not_smaller_than_its_source(sandbox):
 
 def test_the_last_backup_is_one_that_outlives_the_environment(sandbox, stack, capsys):
     add_snapshots(sandbox, "azure-swarm-prod-net", "before-up-20260101-0")
-    assert str(last_backup.find(_PROTECTED, SANDBOX)) == "none: 'make backup' takes one"
+    assert (
+        str(last_backup.find(_PROTECTED, SANDBOX))
+        == "none: './azure-swarm backup' takes one"
+    )
 
     (taken,) = run(capsys, backup.run, open_stack(stack), "")
 

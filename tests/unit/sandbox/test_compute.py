@@ -110,7 +110,7 @@ def test_other_images_are_refused_in_one_sentence(azure, reference, image):
     assert (failure.path, failure.reason) == (
         "storageProfile.imageReference",
         f"debian-12 or debian-13 in the sandbox; got '{image}' "
-        "(`make record` and `make arm` work with other images, too)",
+        "(`./azure-swarm record` and `./azure-swarm arm` work with other images, too)",
     )
 
 

@@ -1,8 +1,9 @@
-"""The shell that `sandbox/run` opens without a command, with a stand-in for `pulumi`."""
+"""The shell that `azure-swarm sandbox` opens without a command, with a stand-in for `pulumi`."""
 
 import os
 import pathlib
 import subprocess
+import sys
 
 import pytest
 
@@ -54,14 +55,19 @@ def test_a_shell_reads_the_users_files_before_the_sandboxs(tmp_path, command):
     # The sandbox puts the folder of a pulumi with its language host before the others.
     for name in ("pulumi", "pulumi-language-python"):
         (shell.parent / name).symlink_to("bash")
+    # The python3 of a version manager is a script for bash.
+    (shell.parent / "python3").symlink_to(os.path.realpath(sys.executable))
     variables = {
         "HOME": str(tmp_path),
         "PATH": f"{shell.parent}:{os.environ['PATH']}",
         "SANDBOX_HOME": str(tmp_path),
+        # This sandbox needs no images.
+        "SANDBOX_RECORD_ONLY": "1",
+        "DOCKER_HOST": "none",
     }
 
     done = subprocess.run(
-        ["sandbox/run", *command],
+        ["./azure-swarm", "sandbox", *command],
         cwd=ROOT,
         env=variables,
         capture_output=True,

@@ -1,15 +1,18 @@
 """The sandbox, Azure and the sandboxes of other checkouts share no variable, whatever a
 user's shell has.
 
-The variables come from `sandbox/run` itself, so the tests cover those that it will set one day.
+The variables come from `azure-swarm sandbox` itself, so the tests cover those that it will set one day.
 """
 
 import os
+import pathlib
+import re
 import subprocess
 
 import pytest
 
 from azure_swarm.operate.stack import pulumi_cli
+from azure_swarm.sandbox import environment
 from tests import checkout
 
 pytestmark = pytest.mark.slow
@@ -32,8 +35,9 @@ ABSENT = {
 # These extend what the machine has.
 EXTENDED = {"PATH", "no_proxy", "NO_PROXY"}
 # With these, users choose a sandbox, its engine and its pace, also outside of its shell.
-CHOSEN = {"DOCKER_HOST", "PULUMI_PARALLEL", "SANDBOX_HOME", "SANDBOX_PROJECT"}
+CHOSEN = {"DOCKER_HOST", "PULUMI_PARALLEL", "SANDBOX_HOME"}
 FOREIGN = "of-azure"
+SANDBOX = ("./azure-swarm", "sandbox")
 
 Variables = dict[str, str]
 
@@ -59,7 +63,14 @@ class Machine:
         folder = self.folder / name
         checkout.copy(folder)
         (folder / ".venv").symlink_to(checkout.ROOT / ".venv")
+        # No test starts a host.
+        (folder / "azure_swarm/sandbox/images/build").write_text("#!/bin/sh\n")
         return folder
+
+    def enter(self, project):
+        """Return the words that run a command in the sandbox of another project."""
+        (project / "Pulumi.yaml").write_text("name: shop\n")
+        return ("env", f"--chdir={project}", self.checkout / "azure-swarm", "sandbox")
 
     def run(self, *command, **variables):
         """Run a command in the first checkout."""
@@ -86,16 +97,16 @@ def machine(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def sandbox(machine):
-    """What `sandbox/run` sets for every command."""
+    """What `azure-swarm sandbox` sets for every command."""
     outside = machine.read("env", "-0")
-    inside = machine.read("sandbox/run", "env", "-0")
+    inside = machine.read(*SANDBOX, "env", "-0")
     return {name: value for name, value in inside.items() if outside.get(name) != value}
 
 
 def test_the_users_environment_changes_nothing_in_the_sandbox(machine, sandbox):
     foreign = dict.fromkeys((sandbox.keys() | ABSENT) - EXTENDED - CHOSEN, FOREIGN)
 
-    inside = machine.read("sandbox/run", "env", "-0", **foreign)
+    inside = machine.read(*SANDBOX, "env", "-0", **foreign)
 
     assert {name: inside.get(name) for name in sandbox} == sandbox
     assert ABSENT & inside.keys() == set()
@@ -106,7 +117,7 @@ def test_the_users_shell_files_change_nothing_in_the_sandbox(machine, sandbox):
     (machine.folder / ".bashrc").write_text("".join(foreign) + "export EDITOR=mine\n")
 
     inside = machine.read(
-        "sandbox/run",
+        *SANDBOX,
         "bash",
         "--rcfile",
         "azure_swarm/sandbox/shell.bash",
@@ -123,10 +134,10 @@ def test_the_users_shell_files_change_nothing_in_the_sandbox(machine, sandbox):
 
 
 def test_the_shell_of_one_checkout_changes_nothing_in_the_sandbox_of_another(machine):
-    command = (machine.other / "sandbox/run", "env", "-0")
+    command = ("env", f"--chdir={machine.other}", *SANDBOX, "env", "-0")
     alone = machine.read(*command)
 
-    inside = machine.read("sandbox/run", *command)
+    inside = machine.read(*SANDBOX, *command)
 
     assert inside.pop("PATH").startswith(alone.pop("PATH").partition(":")[0])
     assert inside == alone
@@ -136,10 +147,11 @@ def test_another_checkout_uses_the_folder_that_is_chosen_for_it(machine):
     chosen = machine.folder / "chosen"
 
     inside = machine.read(
-        "sandbox/run",
+        *SANDBOX,
         "env",
+        f"--chdir={machine.other}",
         f"SANDBOX_HOME={chosen}",
-        machine.other / "sandbox/run",
+        *SANDBOX,
         "env",
         "-0",
     )
@@ -154,62 +166,52 @@ def test_another_project_has_a_sandbox_of_its_own_outside_its_folder(machine, tm
         project.mkdir(parents=True)
 
     first, second, again = (
-        machine.read("sandbox/run", "env", "-0", SANDBOX_PROJECT=str(project))
+        machine.read(*machine.enter(project), "env", "-0")
         for project in (*projects, projects[0])
     )
 
     assert first["SANDBOX_HOME"] == again["SANDBOX_HOME"] != second["SANDBOX_HOME"]
-    assert list(projects[0].iterdir()) == []
+    assert os.listdir(projects[0]) == ["Pulumi.yaml"]
 
 
-def test_the_folder_of_a_sandbox_is_that_of_the_releases(machine):
-    inside = machine.read("sandbox/run", "env", "-0", SANDBOX_PROJECT="/usr/share")
+def test_the_folder_of_a_sandbox_is_that_of_the_releases():
+    found = environment.locate({"HOME": "/home/ada"}, pathlib.Path("/usr/share"))
 
-    assert inside["SANDBOX_HOME"] == (
-        f"{machine.folder}/.local/state/azure-swarm/share-932947986"
-    )
+    assert found["SANDBOX_HOME"] == "/home/ada/.local/state/azure-swarm/share-932947986"
 
 
 def test_entering_again_changes_nothing(machine, tmp_path):
-    chosen = {"SANDBOX_PROJECT": str(tmp_path), "SANDBOX_PREFIX": "mine"}
-    once = machine.read("sandbox/run", "env", "-0", **chosen)
+    enter = machine.enter(tmp_path)
+    once = machine.read(*enter, "env", "-0", SANDBOX_PREFIX="mine")
 
-    twice = machine.read("sandbox/run", "sandbox/run", "env", "-0", **chosen)
+    twice = machine.read(*enter, *enter, "env", "-0", SANDBOX_PREFIX="mine")
 
     assert twice == once
 
 
 def test_a_missing_command_is_named(machine):
-    done = machine.run("sandbox/run", "plumi")
+    done = machine.run(*SANDBOX, "plumi")
 
     assert done.returncode == 127
     assert done.stderr == "azure-swarm: plumi: No such file or directory.\n"
-
-
-def test_the_help_needs_no_virtual_environment(tmp_path):
-    checkout.copy(tmp_path)
-
-    text = subprocess.check_output([tmp_path / "sandbox/run", "--help"], text=True)
-
-    assert "SANDBOX_RECORD_ONLY" in text
-    assert not (tmp_path / ".venv").exists()
 
 
 def test_a_sandbox_that_another_project_has_stays_but_not_in_git(machine, tmp_path):
     (tmp_path / ".sandbox").mkdir()
     subprocess.run(["git", "init", "-q"], cwd=tmp_path, check=True)
 
-    inside = machine.read("sandbox/run", "env", "-0", SANDBOX_PROJECT=str(tmp_path))
+    inside = machine.read(*machine.enter(tmp_path), "env", "-0")
 
     assert inside["SANDBOX_HOME"] == str(tmp_path / ".sandbox")
-    assert subprocess.check_output(["git", "status", "--short"], cwd=tmp_path) == b""
+    untracked = subprocess.check_output(["git", "status", "--short"], cwd=tmp_path)
+    assert untracked == b"?? Pulumi.yaml\n"
 
 
 def test_a_sandbox_may_be_in_a_folder_of_any_name(machine):
     folder = machine.folder / "C# a%20b?"
 
-    inside = machine.read("sandbox/run", "env", "-0", SANDBOX_HOME=str(folder))
-    done = machine.run("sandbox/run", "pulumi", "about", SANDBOX_HOME=str(folder))
+    inside = machine.read(*SANDBOX, "env", "-0", SANDBOX_HOME=str(folder))
+    done = machine.run(*SANDBOX, "pulumi", "about", SANDBOX_HOME=str(folder))
 
     assert done.returncode == 0, done.stderr
     locks = folder / "state/.pulumi/locks/organization/azure-swarm/dev"
@@ -217,24 +219,24 @@ def test_a_sandbox_may_be_in_a_folder_of_any_name(machine):
     assert pulumi_cli.find_lock_folder(inside, "azure-swarm", "dev") == locks
 
 
-def test_no_command_for_azure_has_the_sandboxs_variables(machine):
+@pytest.mark.parametrize(
+    "command", ["make smoke CLOUD=azure", "./azure-swarm preview --cloud azure"]
+)
+def test_no_command_for_azure_has_the_sandboxs_variables(machine, command):
     machine.states.write_text("")
 
-    done = machine.run("sandbox/run", "make", "preview", "CLOUD=azure")
+    done = machine.run(*SANDBOX, *command.split())
 
-    assert (
-        "This shell works on the sandbox: leave it with 'exit' before you use CLOUD=azure"
-        in done.stderr
-    )
+    assert done.returncode != 0
+    assert re.search("works on the sandbox: leave|leave the sandbox's", done.stderr)
     assert machine.states.read_text() == ""
 
 
-def test_no_command_for_the_sandbox_starts_pulumi_outside_of_it(machine):
+def test_no_command_for_the_sandbox_starts_pulumi_outside_of_it(machine, sandbox):
     machine.states.write_text("")
-    down = [".venv/bin/python", "-m", "tools.operate", "down", "--stack", "test"]
 
-    done = machine.run(*down, PULUMI_BACKEND_URL=FOREIGN)
+    machine.run("./azure-swarm", "down", "--stack", "test", PULUMI_BACKEND_URL=FOREIGN)
 
-    assert done.returncode == 1
-    assert "is not using the sandbox's state backend" in done.stderr
-    assert machine.states.read_text() == ""
+    assert set(machine.states.read_text().splitlines()) == {
+        sandbox["PULUMI_BACKEND_URL"]
+    }

@@ -92,16 +92,20 @@ class Mac:
         (self.folder / name).write_text(text)
         (self.folder / name).chmod(0o755)
 
-    def make(self, *words):
+    def make(self, *words, **variables):
         """Run make in this checkout."""
-        return self._start(test_make.ROOT, "make", "CLOUD=azure", *words)
+        return self._start(test_make.ROOT, "make", "CLOUD=azure", *words, **variables)
+
+    def run_on_azure(self, *words):
+        """Run the command of this checkout."""
+        return self._start(test_make.ROOT, "./azure-swarm", "--cloud=azure", *words)
 
     def run(self, folder, *words):
         """Run a command of azure-swarm in a folder."""
         return self._start(folder, sys.executable, "-m", "azure_swarm", *words)
 
-    def _start(self, folder, *command):
-        variables = {
+    def _start(self, folder, *command, **variables):
+        variables |= {
             "PATH": str(self.folder),
             "HOME": str(self.folder),
             "PYTHONPATH": f"{self.folder}:{test_make.ROOT}",
@@ -116,37 +120,32 @@ def mac(tmp_path_factory):
     return Mac(tmp_path_factory.mktemp("mac"))
 
 
-def test_the_commands_for_azure_work(mac):
-    done = mac.make(
-        "setup",
-        "preview",
-        "up",
-        "url",
-        "names",
-        "context",
-        "context-rm",
-        "ssh-config",
-        "completion",
-        "down",
-        "YES=1",
-    )
+def test_the_targets_for_azure_work(mac):
+    done = mac.make("setup", "up", "down", PULUMI_SKIP_CONFIRMATIONS="true")
 
     assert done.returncode == 0, done.stderr
 
 
+def test_the_commands_for_azure_work(mac):
+    for name in ("preview", "url", "names", "context", "context-rm", "ssh-config"):
+        done = mac.run_on_azure(name)
+
+        assert done.returncode == 0, done.stderr
+
+
 def test_a_shell_opens(mac):
-    done = mac.make("ssh", "HOST=manager-0", "CMD=echo $HOSTNAME")
+    done = mac.run_on_azure("ssh", "manager-0", "--", "echo $HOSTNAME")
 
     assert done.stdout.endswith("azure-swarm-dev echo $HOSTNAME\n"), done.stderr
 
 
 @pytest.mark.parametrize(
     "words",
-    variations.sample([["status"], ["doctor"], ["logs", "SERVICE=web"]], every=3),
+    variations.sample([["status"], ["doctor"], ["logs", "web"]], every=3),
     ids=" ".join,
 )
 def test_a_command_that_asks_the_hosts_says_that_none_answers(words, mac):
-    done = mac.make(*words)
+    done = mac.run_on_azure(*words)
 
     # The address of the jump host.
     assert "127.92.66.5" in done.stdout + done.stderr
@@ -164,7 +163,7 @@ def test_make_stops_before_it_sets_up_the_sandbox(mac):
 
 
 def test_a_target_that_only_reads_the_sandbox_stops_too(mac):
-    assert "The sandbox needs Linux" in mac.make("status", "CLOUD=sandbox").stderr
+    assert "The sandbox needs Linux" in mac.make("page", "CLOUD=sandbox").stderr
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-"""What `make up` says about the zone of `dnsZone`, and whose a record in it is."""
+"""What `up` says about the zone of `dnsZone`, and whose a record in it is."""
 
 import pytest
 
@@ -85,7 +85,7 @@ def test_a_role_without_the_actions_gets_them_named_with_the_commands(
         f"{_ACTIONS}/delete on the zone example.org of dnsZone.",
         "An owner of the zone's subscription must create or update the operator role, "
         "and assign it to your login name, $OPERATOR: "
-        f"make role SUBSCRIPTION={SUBSCRIPTION} > role.json && "
+        f"./azure-swarm role --subscription {SUBSCRIPTION} > role.json && "
         "{ az role definition create --role-definition role.json || "
         "az role definition update --role-definition role.json; } && "
         'az role assignment create --assignee "$OPERATOR" '

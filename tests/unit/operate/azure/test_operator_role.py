@@ -50,7 +50,7 @@ def test_the_first_line_of_an_update_says_that_the_role_is_older(older_role, cap
     assert capsys.readouterr().err.splitlines()[0] == (
         "Your role on Azure is older than this version of azure-swarm, so an update "
         "may fail for lack of permissions. An owner of the subscription must update "
-        "it: make role SUBSCRIPTION=1234 > role.json && az role definition update "
+        "it: ./azure-swarm role --subscription 1234 > role.json && az role definition update "
         "--role-definition role.json"
     )
 

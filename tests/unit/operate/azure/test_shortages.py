@@ -1,4 +1,4 @@
-"""What `make up` suggests for a host that Azure has no capacity for."""
+"""What `up` suggests for a host that Azure has no capacity for."""
 
 import pytest
 
@@ -16,7 +16,7 @@ HOST_URN = (
 )
 STACK = fake_pulumi.open_stack(fake_pulumi.FakePulumi(), fake_pulumi.AZURE)
 AZURE = Hints("prod", "azure")
-AGAIN = "then make up STACK=prod CLOUD=azure"
+AGAIN = "then ./azure-swarm up -s prod --cloud azure"
 
 
 @pytest.fixture(autouse=True)
@@ -72,8 +72,9 @@ def test_a_family_without_quota_leads_to_another_family():
     assert suggestion == (
         "Azure has no quota for worker-0, Standard_B2als_v2 in westeurope "
         "(OperationNotAllowed). Standard_D2as_v5 is at least as large. To use it, run: "
-        "pulumi config set --path hostSizes.worker-0 Standard_D2as_v5 -s dev, then "
-        "make up CLOUD=azure"
+        "./azure-swarm pulumi config set --path hostSizes.worker-0 Standard_D2as_v5 "
+        "-s dev --cloud azure, then "
+        "./azure-swarm up --cloud azure"
     )
 
 
@@ -122,8 +123,8 @@ def test_other_errors_are_no_missing_capacity(urn, message):
             {},
             "Azure has no capacity for worker-2, Standard_D4as_v5 in zone 3 of "
             "westeurope (AllocationFailed). Standard_D4s_v5 is at least as large. To "
-            "use it, run: pulumi config set --path hostSizes.worker-2 Standard_D4s_v5 "
-            f"-s prod, {AGAIN}",
+            "use it, run: ./azure-swarm pulumi config set --path hostSizes.worker-2 Standard_D4s_v5 "
+            f"-s prod --cloud azure, {AGAIN}",
         ),
         (
             "manager-0",
@@ -137,14 +138,14 @@ def test_other_errors_are_no_missing_capacity(urn, message):
             {},
             "Azure has no capacity for net-jump, Standard_B2ats_v2 in westeurope "
             "(AllocationFailed). Standard_D2as_v5 is at least as large. To use it, "
-            f"run: pulumi config set --path jumpSize Standard_D2as_v5 -s prod, {AGAIN}",
+            f"run: ./azure-swarm pulumi config set --path jumpSize Standard_D2as_v5 -s prod --cloud azure, {AGAIN}",
         ),
         (
             "registry",
             {"registryKind": "blob"},
             "Azure has no capacity for registry, Standard_B2als_v2 in westeurope "
             "(AllocationFailed). Standard_D2as_v5 is at least as large. To use it, "
-            "run: pulumi config set --path registrySize Standard_D2as_v5 -s prod, "
+            "run: ./azure-swarm pulumi config set --path registrySize Standard_D2as_v5 -s prod --cloud azure, "
             f"{AGAIN}",
         ),
     ],

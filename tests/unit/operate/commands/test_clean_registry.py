@@ -266,7 +266,7 @@ def test_only_azure_lists_images_that_have_lost_their_tag(registry):
 def test_a_wrong_age_is_refused(registry, days):
     with pytest.raises(
         operate.ToolError,
-        match=rf"^DAYS must be a number from 1 to 9999; got '{days}'\.$",
+        match=rf"^--days must be a number from 1 to 9999; got '{days}'\.$",
     ):
         clean(registry, days=days)
 
@@ -461,7 +461,7 @@ def test_nothing_goes_while_a_host_is_silent(registry, provider, host):
     with pytest.raises(
         operate.ToolError,
         match=(
-            "^Nothing was deleted, because the images that stack dev uses .*'make "
+            "^Nothing was deleted, because the images that stack dev uses .*'./azure-swarm "
             f"wake'.*{host}"
         ),
     ):

@@ -162,8 +162,8 @@ def test_up_fails_if_an_address_does_not_answer(succeeded, code, monkeypatch, ca
             ),
             "Azure has no capacity for worker-1, Standard_B2als_v2 in westeurope "
             "(SkuNotAvailable). Standard_D2as_v5 is at least as large. To use it, run: "
-            "sandbox/run pulumi config set --path hostSizes.worker-1 Standard_D2as_v5 "
-            "-s dev, then make up\n",
+            "./azure-swarm pulumi config set --path hostSizes.worker-1 Standard_D2as_v5 "
+            "-s dev, then ./azure-swarm up\n",
         ),
         (pulumi_cli.Error("urn:m", "no"), ""),
     ],
@@ -175,7 +175,7 @@ def test_up_suggests_the_next_size_for_a_host_without_capacity(error, log, capsy
     assert up.run(open_stack(pulumi)) == 7
     assert capsys.readouterr().err == (
         f"The update failed.\n  Pulumi exited with code 7.\n{log}"
-        "After fixing the cause, run 'make up'.\nNo service is deployed yet.\n"
+        "After fixing the cause, run './azure-swarm up'.\nNo service is deployed yet.\n"
     )
 
 
@@ -310,7 +310,7 @@ def test_a_refresh_is_refused_if_the_hosts_are_unreachable():
     assert str(caught.value) == (
         f"{BLOCKED}, so a refresh cannot read the state of the swarm. Check that "
         "operatorNetworks contains your IP address, and that the VPN and the jump host "
-        "are up. If the jump host is down, run 'make recover CLOUD=azure'."
+        "are up. If the jump host is down, run './azure-swarm recover --cloud azure'."
     )
 
 
@@ -350,7 +350,9 @@ def test_an_unfinished_up_is_explained(show):
 def test_url_says_how_to_reach_a_stack_without_open_ports(capsys):
     assert url.run(open_stack(make_pulumi())) == 0
 
-    assert "make forward SERVICE=NAME PORT=NUMBER" in capsys.readouterr().err
+    assert (
+        "./azure-swarm forward --service NAME --port NUMBER" in capsys.readouterr().err
+    )
 
 
 def test_status_fails_without_a_manager(machines, capsys):
@@ -386,7 +388,7 @@ def test_a_watched_status_is_refreshed_until_it_is_interrupted(
 
 
 def test_a_watched_status_needs_a_terminal(machines):
-    with pytest.raises(operate.ToolError, match=r"^WATCH=1 needs a terminal\.$"):
+    with pytest.raises(operate.ToolError, match=r"^--watch needs a terminal\.$"):
         status.run(
             open_stack(make_deployed(), connect=connect_to(machines)), watch=True
         )

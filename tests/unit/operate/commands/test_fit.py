@@ -1,4 +1,4 @@
-"""`make fit` says what services need, and which workers are enough for that."""
+"""`fit` says what services need, and which workers are enough for that."""
 
 import dataclasses
 import json
@@ -183,9 +183,9 @@ def test_nine_machines_become_four_or_six_smaller_ones(run):
     assert EXAMPLE in text
     assert 'reservations: {cpus: "0.414", memory: 1656M}' in text
     assert text.endswith(
-        "  pulumi config set workers 6 -s dev\n"
-        "  pulumi config set workerSize Standard_D2as_v5 -s dev\n"
-        "  make up CLOUD=azure\n"
+        "  ./azure-swarm pulumi config set workers 6 -s dev --cloud azure\n"
+        "  ./azure-swarm pulumi config set workerSize Standard_D2as_v5 -s dev --cloud azure\n"
+        "  ./azure-swarm up --cloud azure\n"
     )
 
 
@@ -406,7 +406,7 @@ def test_if_nothing_fits_the_service_is_named(run, service, reason):
     assert code == 1
     assert "More workers would not help. Even with 12 x Standard_E32as_v5, " in text
     assert reason in text.splitlines()[-1]
-    assert "make up" not in text
+    assert "./azure-swarm up" not in text
 
 
 def test_a_size_without_a_price_is_still_counted(run):
@@ -472,7 +472,7 @@ def test_zones_that_are_no_list_are_refused(run):
 
 def test_a_stack_must_be_deployed():
     with pytest.raises(
-        operate.ToolError, match="not deployed in the sandbox: 'make up'"
+        operate.ToolError, match=r"not deployed in the sandbox: '\./azure-swarm up'"
     ):
         fit.run(open_stack(test_inspection.make_deployed({}, [])))
 
@@ -481,7 +481,7 @@ def test_a_stack_must_be_awake(monkeypatch):
     test_power.replace_switch(monkeypatch).stopped = {"manager-0"}
 
     with pytest.raises(
-        operate.ToolError, match=r"manager-0 is stopped\. Run 'make recover'"
+        operate.ToolError, match=r"manager-0 is stopped\. Run './azure-swarm recover'"
     ):
         fit.run(open_stack(test_power.make_stack()))
 

@@ -292,7 +292,7 @@ def test_until_ends_the_window_before_the_tail_is_taken(swarm, capsys, options, 
 
 def test_a_window_that_ends_before_it_begins_is_refused(swarm):
     with pytest.raises(
-        operate.ToolError, match=r"^UNTIL must be a later time than 1h; got '1d'"
+        operate.ToolError, match=r"^--until must be a later time than 1h; got '1d'"
     ):
         run(swarm, since="1h", until="1d")
 
@@ -352,13 +352,15 @@ def test_since_takes_dockers_notations(swarm, capsys, since, texts):
 
 @pytest.mark.parametrize("since", ["yesterday", "-5m", "2y", "2026-13-45", "1.2.3s"])
 def test_an_invalid_time_is_refused(swarm, since):
-    with pytest.raises(operate.ToolError, match=f"^SINCE must be .*; got '{since}'.$"):
+    with pytest.raises(
+        operate.ToolError, match=f"^--since must be .*; got '{since}'.$"
+    ):
         run(swarm, since=since)
 
 
 @pytest.mark.parametrize("tail", ["-1", "ten", "1.5", "²"])
 def test_an_invalid_tail_is_refused(swarm, tail):
-    with pytest.raises(operate.ToolError, match=f"^TAIL must be .*; got '{tail}'.$"):
+    with pytest.raises(operate.ToolError, match=f"^--tail must be .*; got '{tail}'.$"):
         run(swarm, tail=tail)
 
 
@@ -473,7 +475,8 @@ def test_an_unknown_service_is_refused_with_those_that_have_logs(swarm):
     swarm.hosts["worker-0"].journal["pr-3_web.1.a"] = {0: "removed"}
 
     with pytest.raises(
-        operate.ToolError, match=r"^SERVICE must be one of pr-3_web, shop_web; got 'w'"
+        operate.ToolError,
+        match=r"^--service must be one of pr-3_web, shop_web; got 'w'",
     ):
         run(swarm, "w")
 

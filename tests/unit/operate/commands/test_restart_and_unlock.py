@@ -1,6 +1,6 @@
-"""`make restart` replaces the tasks of a service and changes no setting.
+"""`restart` replaces the tasks of a service and changes no setting.
 
-`make unlock` asks for a key if it must.
+`unlock` asks for a key if it must.
 """
 
 import asyncio
@@ -121,7 +121,7 @@ def test_a_number_within_the_range_stays():
 
 
 def restart_deployed(provider, service, **inputs):
-    """Run `make restart` for a service that the state has with these inputs."""
+    """Run `restart` for a service that the state has with these inputs."""
     *nodes, _ = test_inspection.make_resources()
     entry = {"type": "swarm:index:Service", "inputs": service.inputs | inputs}
     deployed = test_inspection.make_deployed(resources=[*nodes, entry])
@@ -172,7 +172,7 @@ def deploy_job(command, size="1", **placement):
 
 
 def run_job(provider, meanwhile=lambda: None):
-    """Run `make restart`. A minute into it, something else happens."""
+    """Run `restart`. A minute into it, something else happens."""
 
     async def wait(work):
         asyncio.get_running_loop().call_later(60, meanwhile)

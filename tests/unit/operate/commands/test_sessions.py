@@ -114,7 +114,7 @@ def test_a_host_that_sleeps_is_named_when_ssh_fails(home, monkeypatch, capsys):
     assert ssh.run(open_stack(test_power.make_stack()), "worker-0", "true") == 255
     assert (
         capsys.readouterr().err
-        == "worker-0 is stopped. Run 'make recover' to start it.\n"
+        == "worker-0 is stopped. Run './azure-swarm recover' to start it.\n"
     )
 
 
@@ -130,7 +130,7 @@ def test_no_key_is_left_when_the_terminal_is_closed(home):
         "--default-signal=HUP",
         sys.executable,
         "-m",
-        "tools.operate",
+        "azure_swarm",
         "ssh",
         "--stack",
         "dev",
@@ -148,11 +148,11 @@ def test_no_key_is_left_when_the_terminal_is_closed(home):
 
 def test_unknown_names_are_refused_with_the_known_ones():
     with pytest.raises(
-        operate.ToolError, match=f"^HOST must be one of {HOSTS}; got 'w'.$"
+        operate.ToolError, match=f"^--host must be one of {HOSTS}; got 'w'.$"
     ):
         ssh.run(open_stack(make_stack()), "w", "uptime")
     with pytest.raises(
-        operate.ToolError, match=r"^SERVICE must be one of shop_web; got 'wob'\.$"
+        operate.ToolError, match=r"^--service must be one of shop_web; got 'wob'\.$"
     ):
         exec.run(open_stack(make_stack(), connect=deploy()), "wob", "")
 
@@ -232,7 +232,7 @@ def test_a_container_has_a_terminal_unless_the_output_goes_elsewhere(
 def test_a_port_that_is_none_is_refused(port):
     with pytest.raises(
         operate.ToolError,
-        match=f"^PORT must be a port of the container, .*; got '{port}'.$",
+        match=f"^--port must be a port of the container, .*; got '{port}'.$",
     ):
         forward.run(open_stack(make_stack()), "web", port)
 
@@ -240,7 +240,7 @@ def test_a_port_that_is_none_is_refused(port):
 @pytest.mark.parametrize("port", ["0", "99999", "0:80", "8080:65536"])
 def test_a_port_out_of_range_is_refused(port):
     with pytest.raises(
-        operate.ToolError, match=f"^PORT must be from 1 to 65535; got '{port}'.$"
+        operate.ToolError, match=f"^--port must be from 1 to 65535; got '{port}'.$"
     ):
         forward.run(open_stack(make_stack()), "web", port)
 

@@ -121,7 +121,7 @@ def test_the_text_has_one_command_and_then_the_symptoms():
 
     assert lines[0] == "1. Host worker-0 is unreachable."
     assert lines[2:-2] == [
-        "   > make recover",
+        "   > ./azure-swarm recover",
         "   Symptoms:",
         "   - Node worker-0 is down: the managers do not hear from it.",
         "   - 1 task of service shop_db cannot be scheduled.",
@@ -171,7 +171,7 @@ def test_an_interrupted_disk_move_is_a_symptom_of_the_host_that_it_left():
 
 @pytest.mark.parametrize(
     ("former_hosts", "command"),
-    [([], "make up KEEP_IMAGES=1"), (["worker-1"], "make recover")],
+    [([], "./azure-swarm up --keep-images"), (["worker-1"], "./azure-swarm recover")],
 )
 def test_an_interrupted_failover_is_finished_by_recover(former_hosts, command):
     observation = _observe("ready", [])
@@ -196,8 +196,8 @@ def test_only_a_full_data_disk_explains_failing_services(used, findings):
 @pytest.mark.parametrize(
     ("answer", "command"),
     [
-        (endpoints.Answer("200", True), "make status"),
-        (_NO_ANSWER, "make recover HOST=manager-0"),
+        (endpoints.Answer("200", True), "./azure-swarm status"),
+        (_NO_ANSWER, "./azure-swarm recover --host manager-0"),
     ],
 )
 def test_hosts_that_still_serve_are_not_restarted(answer, command):
@@ -214,8 +214,8 @@ def test_hosts_that_still_serve_are_not_restarted(answer, command):
 @pytest.mark.parametrize(
     ("node_state", "command", "restarted"),
     [
-        ("down", "make recover", ["worker-0"]),
-        ("ready", "make recover HOST=worker-0", []),
+        ("down", "./azure-swarm recover", ["worker-0"]),
+        ("ready", "./azure-swarm recover --host worker-0", []),
     ],
 )
 def test_doctor_names_a_host_that_recover_restarts_only_by_name(
@@ -315,7 +315,9 @@ def test_unused_copies_are_measured_and_removed_by_the_printed_command(tmp_path)
 
     copies = asyncio.run(inspection._measure_copies(Hosts(), observation))
     text = doctor.make_text(dataclasses.replace(observation, copies=copies), [])
-    run_locally(" && ".join(re.findall("make ssh HOST=worker-0 CMD='(.*)'", text)))
+    run_locally(
+        " && ".join(re.findall("./azure-swarm ssh --host worker-0 --cmd '(.*)'", text))
+    )
 
     assert "   data.20260102030405: 2.0 MiB\n" in text
     assert {path.name for path in tmp_path.iterdir()} == kept

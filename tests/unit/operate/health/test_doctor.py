@@ -1,4 +1,4 @@
-"""`make doctor` as a whole, and its checks of hosts and endpoints: each with a snapshot
+"""`doctor` as a whole, and its checks of hosts and endpoints: each with a snapshot
 in which one thing is wrong.
 """
 
@@ -25,7 +25,7 @@ from azure_swarm.operate.messages import Finding
 from azure_swarm.operate.stack import state
 from tests.unit.operate import samples
 
-RECREATE = "make refresh && make up KEEP_IMAGES=1"
+RECREATE = "./azure-swarm refresh && ./azure-swarm up --keep-images"
 DAY = 86_400.0
 
 
@@ -122,18 +122,18 @@ def test_stopped_machines_are_reported_once_and_not_as_lost():
     assert [
         (finding.what, finding.command) for finding in doctor.examine(observation)
     ] == [
-        ("Machines manager-1, worker-0 are stopped.", "make recover"),
+        ("Machines manager-1, worker-0 are stopped.", "./azure-swarm recover"),
     ]
 
 
 def test_the_text_numbers_findings_and_quotes_lines():
     text = doctor.make_text(
         samples.make_observation(),
-        [Finding("It is wrong.", "Because.", "make up", ("a line",))],
+        [Finding("It is wrong.", "Because.", "./azure-swarm up", ("a line",))],
     )
 
     assert text == (
-        "1. It is wrong.\n   Because.\n   | a line\n   > make up\n\n"
+        "1. It is wrong.\n   Because.\n   | a line\n   > ./azure-swarm up\n\n"
         f"1 finding in {len(doctor.CHECKS)} checks of 2 hosts and 1 service."
     )
 
@@ -141,7 +141,7 @@ def test_the_text_numbers_findings_and_quotes_lines():
 def test_the_json_has_hosts_and_findings():
     result = doctor.make_report(
         samples.make_observation(),
-        [Finding("It is wrong.", "Because.", "make up")],
+        [Finding("It is wrong.", "Because.", "./azure-swarm up")],
     )
 
     assert json.loads(json.dumps(result)) == {
@@ -151,7 +151,7 @@ def test_the_json_has_hosts_and_findings():
             {
                 "what": "It is wrong.",
                 "why": "Because.",
-                "command": "make up",
+                "command": "./azure-swarm up",
                 "lines": [],
                 "symptoms": [],
             }
@@ -168,7 +168,7 @@ def test_commands_name_stack_and_cloud_unless_they_are_the_default():
 
     assert (
         commands.on("manager-0", "echo $HOME")
-        == "make ssh HOST=manager-0 CMD='echo $HOME' STACK=prod CLOUD=azure"
+        == "./azure-swarm ssh --host manager-0 --cmd 'echo $HOME' -s prod --cloud azure"
     )
 
 
@@ -196,7 +196,7 @@ def test_a_silent_engine_is_restarted():
     ) == Finding(
         "The engine of host worker-0 does not respond.",
         "No engine.",
-        "make ssh HOST=worker-0 CMD='sudo systemctl restart docker'",
+        "./azure-swarm ssh --host worker-0 --cmd 'sudo systemctl restart docker'",
     )
 
 
@@ -228,7 +228,7 @@ def test_a_jump_host_whose_installation_failed_is_replaced():
         "The jump host is not fully installed.",
         "Cloud-init failed on host 'jump': error. "
         "Set jumpSize to another size first, which replaces the jump host.",
-        "make up KEEP_IMAGES=1",
+        "./azure-swarm up --keep-images",
     )
 
 
@@ -237,7 +237,7 @@ def test_a_jump_host_that_retries_its_setup_is_not_replaced():
 
     finding = take_only(doctor.examine(samples.make_observation(jump_setup=setup)))
 
-    assert finding.command == "make doctor"
+    assert finding.command == "./azure-swarm doctor"
 
 
 def test_without_a_jump_host_a_blocked_connection_is_checked_with_the_status():
@@ -247,7 +247,10 @@ def test_without_a_jump_host_a_blocked_connection_is_checked_with_the_status():
         )
     )
 
-    assert (finding.what, finding.command) == ("No host is reachable.", "make status")
+    assert (finding.what, finding.command) == (
+        "No host is reachable.",
+        "./azure-swarm status",
+    )
 
 
 @pytest.mark.parametrize(("seconds", "found"), [(0, False), (600, False), (1200, True)])
@@ -260,7 +263,7 @@ def test_a_leave_that_takes_too_long_was_interrupted(seconds, found):
         "Host manager-0 has refused new connections for 20 minutes.",
         "Its removal from the swarm was interrupted, and the file that marks it as "
         "leaving was left behind.",
-        "make ssh HOST=manager-0 CMD='sudo rm /run/azure-swarm/leaving'",
+        "./azure-swarm ssh --host manager-0 --cmd 'sudo rm /run/azure-swarm/leaving'",
     )
     assert findings == ([expected] if found else [])
 
@@ -288,21 +291,21 @@ def test_a_drained_host_may_refuse_connections():
             "swarm node",
             3,
             "expires in 3.0 days",
-            "make ssh HOST=manager-0 CMD='sudo systemctl restart docker'",
+            "./azure-swarm ssh --host manager-0 --cmd 'sudo systemctl restart docker'",
         ),
         (
             "swarm node",
             -2,
             "expired 2.0 days ago",
-            "make ssh HOST=manager-0 CMD='sudo systemctl restart docker'",
+            "./azure-swarm ssh --host manager-0 --cmd 'sudo systemctl restart docker'",
         ),
         (
             "swarm root",
             30,
             "expires in 30.0 days",
-            "make ssh HOST=manager-0 CMD='docker swarm ca --rotate'",
+            "./azure-swarm ssh --host manager-0 --cmd 'docker swarm ca --rotate'",
         ),
-        ("SSH host", 10, "expires in 10.0 days", "make up KEEP_IMAGES=1"),
+        ("SSH host", 10, "expires in 10.0 days", "./azure-swarm up --keep-images"),
     ],
 )
 def test_a_certificate_that_soon_expires_is_found(kind, days, what, command):
@@ -320,7 +323,7 @@ def test_only_a_manager_is_told_to_renew_the_root_certificate():
 
     assert take_only(
         doctor.check_certificates(samples.make_observation(hosts=hosts))
-    ).command == ("make ssh HOST=manager-0 CMD='docker swarm ca --rotate'")
+    ).command == ("./azure-swarm ssh --host manager-0 --cmd 'docker swarm ca --rotate'")
     assert (
         doctor.check_certificates(samples.make_observation(hosts=hosts, swarm=None))
         == []
@@ -405,7 +408,7 @@ def test_a_refused_login_is_found_with_the_registrys_answer():
         ),
         (
             "interrupted",
-            "'make reboot' was interrupted after it had drained the host. "
+            "'./azure-swarm reboot' was interrupted after it had drained the host. "
             "The same command continues it.",
         ),
     ],
@@ -414,7 +417,7 @@ def test_a_restart_that_is_not_done_is_found(restart, why):
     finding = take_only(doctor.check_restarts(report(restart=restart)))
 
     assert finding == Finding(
-        f"The restart of host manager-0 is {restart}.", why, "make reboot"
+        f"The restart of host manager-0 is {restart}.", why, "./azure-swarm reboot"
     )
 
 

@@ -16,7 +16,7 @@ from tests.unit.operate import samples
 
 _GOOD = samples.make_spec()
 _BAD = Service(_GOOD).copy_with("ContainerSpec", {"Image": "web@sha256:bad"})
-_ROLLBACK = "make rollback"
+_ROLLBACK = "./azure-swarm rollback"
 
 
 def _observe(update, incomplete, ended="failed", spec=_BAD, previous=_GOOD):
@@ -77,5 +77,5 @@ def test_the_rollback_of_a_database_names_it_and_has_a_warning():
 
     (finding,) = doctor.examine(_observe("paused", [], spec=spec))
 
-    assert finding.command == "make rollback SERVICE=shop_web"
+    assert finding.command == "./azure-swarm rollback --service shop_web"
     assert "check that the older image can read its data" in finding.why

@@ -181,7 +181,7 @@ def test_a_locked_manager_is_named_with_the_command_that_unlocks_it(machines):
 
     _, error = inspect_swarm(machines)
 
-    assert error == "Manager manager-1 is locked. Run 'make unlock'"
+    assert error == "Manager manager-1 is locked. Run './azure-swarm unlock'"
 
 
 def test_managers_that_slept_too_long_are_named_with_the_command_that_helps(machines):
@@ -192,7 +192,7 @@ def test_managers_that_slept_too_long_are_named_with_the_command_that_helps(mach
     assert swarm is None
     assert (
         error
-        == "The managers were stopped until their certificates expired: run 'make wake'"
+        == "The managers were stopped until their certificates expired: run './azure-swarm wake'"
     )
 
 

@@ -1,4 +1,4 @@
-"""What `make status` and `make doctor` say of scheduled jobs.
+"""What `status` and `doctor` say of scheduled jobs.
 
 It is 16:00 UTC on November 24. tests/sandbox/compose/test_commands.py has real tasks.
 """
@@ -154,9 +154,9 @@ def test_failed_runs_are_one_finding_with_the_output_of_the_last():
     assert doctor.make_text(seen, doctor.examine(seen)).startswith(
         "1. The last run of job shop_cleanup has failed, at 03:00 today (UTC).\n"
         "   It ended with: task: non-zero exit (3). "
-        "'make restart SERVICE=shop_cleanup' runs it now.\n"
+        "'./azure-swarm restart --service shop_cleanup' runs it now.\n"
         "   | no such table\n"
-        "   > make logs SERVICE=shop_cleanup SINCE=2025-11-24T03:00:00Z\n\n1 finding"
+        "   > ./azure-swarm logs --service shop_cleanup --since 2025-11-24T03:00:00Z\n\n1 finding"
     )
 
 
@@ -173,8 +173,10 @@ def test_a_run_that_nobody_has_started_is_overdue(tasks):
     assert (
         finding.what == "The run of job shop_cleanup at 03:00 today (UTC) is overdue."
     )
-    assert "HOST=manager-0 CMD='sudo journalctl --unit swarm-automation" in finding.why
-    assert finding.command == "make restart SERVICE=shop_cleanup"
+    assert (
+        "--host manager-0 --cmd 'sudo journalctl --unit swarm-automation" in finding.why
+    )
+    assert finding.command == "./azure-swarm restart --service shop_cleanup"
 
 
 @pytest.mark.parametrize(("minute", "findings"), [(54, 1), (56, 0)])
@@ -187,7 +189,7 @@ def test_a_run_that_hangs_holds_up_the_next():
 
     assert "at 04:00 today (UTC) is overdue" in finding.what
     assert finding.why.startswith("The run of 03:00 today has not ended.")
-    assert finding.command.startswith("make logs SERVICE=shop_cleanup")
+    assert finding.command.startswith("./azure-swarm logs --service shop_cleanup")
 
 
 def test_times_that_fell_into_a_run_are_not_overdue_after_it():

@@ -1,4 +1,4 @@
-"""What `make doctor` reports about this machine."""
+"""What `doctor` reports about this machine."""
 
 import dataclasses
 import http.server
@@ -82,7 +82,7 @@ def test_an_ordinary_machine_needs_no_command():
                 "has_docker": False,
                 "user": "root",
             },
-            Condition("Docker", "is missing", "make setup"),
+            Condition("Docker", "is missing", "./azure-swarm setup"),
         ),
         (
             {"engine": {**ENGINE, "SecurityOptions": ["name=seccomp", "name=userns"]}},
@@ -180,14 +180,14 @@ def test_without_an_answer_docker_has_one_condition():
 def test_a_command_is_shown_below_its_condition():
     text = local_machine.make_text(
         [
-            Condition("Docker", "is not running", "make setup"),
+            Condition("Docker", "is not running", "./azure-swarm setup"),
             Condition("IPv6", "available"),
         ]
     )
 
     assert (
         text
-        == "MACHINE  FOUND\nDocker   is not running\n         > make setup\nIPv6     available"
+        == "MACHINE  FOUND\nDocker   is not running\n         > ./azure-swarm setup\nIPv6     available"
     )
 
 

@@ -1,4 +1,4 @@
-"""Why `make doctor` thinks that nobody serves a port."""
+"""Why `doctor` thinks that nobody serves a port."""
 
 import dataclasses
 
@@ -19,8 +19,8 @@ WITH_PORT = samples.make_task(
     Status={"State": "running", "PortStatus": {"Ports": [ON_HOST]}}
 )
 ON_MANAGER = {**WITH_PORT, "NodeID": "id-manager-0"}
-LOGS = "make logs SERVICE=shop_web"
-RESTART = "make restart SERVICE=shop_web"
+LOGS = "./azure-swarm logs --service shop_web"
+RESTART = "./azure-swarm restart --service shop_web"
 
 
 def observe(port, tasks, answer="not ready", **desired):
@@ -40,8 +40,13 @@ def observe(port, tasks, answer="not ready", **desired):
 @pytest.mark.parametrize(
     ("port", "tasks", "cause", "command"),
     [
-        (INGRESS, [samples.make_task("failed")], "shop_web runs.", "make status"),
-        (ON_HOST, [ON_MANAGER], "runs only on manager-0, to which", "make up"),
+        (
+            INGRESS,
+            [samples.make_task("failed")],
+            "shop_web runs.",
+            "./azure-swarm status",
+        ),
+        (ON_HOST, [ON_MANAGER], "runs only on manager-0, to which", "./azure-swarm up"),
         (INGRESS, [samples.make_task()], "before the port was added", RESTART),
         (ON_HOST, [ATTACHED], "before the port was added", RESTART),
         (INGRESS, [ATTACHED], "must listen on 0.0.0.0", LOGS),
@@ -79,7 +84,7 @@ def test_a_service_may_have_lost_its_port():
 
     (finding,) = port_checks.check_ports(observation)
 
-    assert finding.command == "make refresh && make up KEEP_IMAGES=1"
+    assert finding.command == "./azure-swarm refresh && ./azure-swarm up --keep-images"
 
 
 def test_hosts_that_leave_do_not_blame_the_service():

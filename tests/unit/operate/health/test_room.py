@@ -1,4 +1,4 @@
-"""What `make status` and `make doctor` say of a service with a range of replicas."""
+"""What `status` and `doctor` say of a service with a range of replicas."""
 
 import dataclasses
 
@@ -84,8 +84,8 @@ def test_full_hosts_come_with_the_number_of_workers_that_is_enough():
         "1. Service shop_web cannot scale further, because the hosts are full: 12 "
         "tasks wanted, 9 fit.\n   A worker has capacity for 3, and hosts are not added "
         "automatically. Set workers to 4, or lower the range in "
-        "azure-swarm.replicas.\n   > sandbox/run pulumi config set workers 4 -s dev && "
-        "make up KEEP_IMAGES=1\n"
+        "azure-swarm.replicas.\n   > ./azure-swarm pulumi config set workers 4 -s dev && "
+        "./azure-swarm up --keep-images\n"
         "   Symptoms:\n   - Service shop_web runs 9 of 12 tasks.\n\n"
         "1 finding"
     )

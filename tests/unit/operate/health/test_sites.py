@@ -38,7 +38,7 @@ SHOP = "shop.example.org"
 BLOG = "blog.example.org"
 HERE = "127.0.0.1"
 LOGS = pathlib.Path(__file__).with_name("logs")
-RESTART = "make restart SERVICE=sites_certificates"
+RESTART = "./azure-swarm restart --service sites_certificates"
 STALE = "A proxy does not have the routes of the last deployment."
 
 
@@ -392,7 +392,7 @@ def test_doctor_quotes_why_a_proxy_has_old_routes(proxy):
     assert finding.lines == (
         "sites_proxy: cannot decode configuration data: field not found, node: rulee",
     )
-    assert finding.command == "make logs SERVICE=sites_proxy"
+    assert finding.command == "./azure-swarm logs --service sites_proxy"
 
 
 def test_doctor_advises_no_restart_against_a_rate_limit(proxy):
@@ -402,7 +402,7 @@ def test_doctor_advises_no_restart_against_a_rate_limit(proxy):
     (finding,) = examine(make_pulumi(proxy), logs={"sites_certificates": log})
 
     assert "a restart does not help" in finding.why
-    assert (finding.command, finding.lines) == ("make doctor", (error,))
+    assert (finding.command, finding.lines) == ("./azure-swarm doctor", (error,))
 
 
 def test_doctor_advises_to_remove_a_name_that_was_given_up(proxy, dns):
@@ -432,7 +432,7 @@ def test_doctor_finds_a_site_whose_service_does_not_answer(proxy):
     assert (
         finding.what == f"https://{SHOP} (shop_web) does not respond: 502 Bad Gateway."
     )
-    assert finding.command == "make logs SERVICE=shop_web"
+    assert finding.command == "./azure-swarm logs --service shop_web"
 
 
 def test_http_500_is_reported_as_a_response_of_the_application(proxy, monkeypatch):
@@ -450,7 +450,7 @@ def test_http_500_is_reported_as_a_response_of_the_application(proxy, monkeypatc
     end_update(make_pulumi(proxy), 60)
 
     assert "responds with 500" in finding.what
-    assert "make rollback" in finding.why
+    assert "./azure-swarm rollback" in finding.why
     assert f"a successful response from https://{SHOP} (got 500 " in said[-1]
 
 

@@ -1,4 +1,4 @@
-"""When `make status` and `make doctor` say that a worker stays empty."""
+"""When `status` and `doctor` say that a worker stays empty."""
 
 import pytest
 
@@ -35,7 +35,7 @@ def test_an_empty_worker_is_a_hint_and_nothing_wrong():
 
     assert text.startswith(
         "Hint: No replicated service runs on worker-1, because swarm does not move "
-        "running tasks. Run 'make restart SERVICE=shop_web' to rebalance that "
+        "running tasks. Run './azure-swarm restart --service shop_web' to rebalance that "
         "service.\n\n"
         "Nothing is wrong: "
     )

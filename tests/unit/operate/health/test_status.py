@@ -1,4 +1,4 @@
-"""The tables of `make up` and `make status`."""
+"""The tables of `up` and `status`."""
 
 from azure_swarm.operate.health import endpoints, status, verdicts
 from azure_swarm.operate.stack import pulumi_cli, state
@@ -232,7 +232,7 @@ def test_a_locked_manager_is_in_the_verdict_while_another_manager_responds():
     assert verdicts.make(seen).make_text().splitlines() == [
         "Not healthy: manager manager-1 is locked. Release unknown. http://a/",
         "With autolock, a manager needs a key after each restart.",
-        "> make unlock",
+        "> ./azure-swarm unlock",
     ]
 
 

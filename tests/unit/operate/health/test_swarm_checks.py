@@ -1,4 +1,4 @@
-"""The checks of `make doctor` on the swarm: each with a snapshot in which one thing is wrong."""
+"""The checks of `doctor` on the swarm: each with a snapshot in which one thing is wrong."""
 
 import dataclasses
 
@@ -10,7 +10,7 @@ from azure_swarm.operate.messages import Finding
 from azure_swarm.operate.stack import state
 from tests.unit.operate import samples
 
-RECREATE = "make refresh && make up KEEP_IMAGES=1"
+RECREATE = "./azure-swarm refresh && ./azure-swarm up --keep-images"
 FILES = {"shop": "examples/shop/compose.yaml"}
 
 
@@ -30,7 +30,7 @@ def test_nodes_that_the_state_has_lost_are_taken_over_by_an_up():
         "The state does not contain manager-0, worker-0, but the stack's outputs do.",
         "'refresh' removes unreachable nodes from the state. "
         "'up' adopts the nodes that are still running, and recreates the others.",
-        "make up KEEP_IMAGES=1",
+        "./azure-swarm up --keep-images",
     )
 
 
@@ -53,7 +53,7 @@ def test_a_lost_quorum_is_recovered_on_a_surviving_manager():
         "changed, but tasks keep running. Bring manager-1 or manager-2 back. If they "
         "are permanently lost, let manager-0 continue alone, then run "
         f"'{RECREATE}'.",
-        "make ssh HOST=manager-0 CMD='docker swarm init --force-new-cluster "
+        "./azure-swarm ssh --host manager-0 --cmd 'docker swarm init --force-new-cluster "
         "--advertise-addr 10.0.0.1 > /dev/null'",
     )
     assert doctor.check_connections(observation) == []
@@ -64,9 +64,12 @@ def test_a_lost_quorum_is_recovered_on_a_surviving_manager():
     [
         (
             [Host("manager-0", error="Gone."), samples.make_host("worker-0")],
-            "make refresh",
+            "./azure-swarm refresh",
         ),
-        ([samples.make_host("manager-0", info={}, error="Gone.")], "make doctor"),
+        (
+            [samples.make_host("manager-0", info={}, error="Gone.")],
+            "./azure-swarm doctor",
+        ),
     ],
     ids=["unreachable", "engine does not answer"],
 )
@@ -104,10 +107,10 @@ ELECTED = "A leader has just been elected and has not heard from it yet."
             "down",
             "Its machine responds over SSH. "
             "Its engine, or its connection to the managers, has failed.",
-            "make ssh HOST=worker-0 CMD='sudo systemctl restart docker'",
+            "./azure-swarm ssh --host worker-0 --cmd 'sudo systemctl restart docker'",
         ),
-        (samples.make_host("worker-0"), "unknown", ELECTED, "make doctor"),
-        (samples.make_host("worker-1"), "unknown", ELECTED, "make doctor"),
+        (samples.make_host("worker-0"), "unknown", ELECTED, "./azure-swarm doctor"),
+        (samples.make_host("worker-1"), "unknown", ELECTED, "./azure-swarm doctor"),
         (
             Host("worker-0", error="Gone."),
             "down",
@@ -119,7 +122,7 @@ ELECTED = "A leader has just been elected and has not heard from it yet."
             "down",
             "This node is orphaned. "
             "It is not in Pulumi's state, and its VM no longer exists.",
-            "make ssh HOST=manager-0 CMD='docker node rm --force id-worker-0'",
+            "./azure-swarm ssh --host manager-0 --cmd 'docker node rm --force id-worker-0'",
         ),
     ],
 )
@@ -159,7 +162,7 @@ def test_a_lost_manager_is_demoted_only_if_it_is_in_the_raft(status, command):
 
     finding = take_only(swarm_checks.check_nodes(change_swarm(nodes=[node])))
 
-    assert finding.command == f"make ssh HOST=manager-0 CMD='{command}'"
+    assert finding.command == f"./azure-swarm ssh --host manager-0 --cmd '{command}'"
 
 
 def test_an_up_removes_a_node_that_never_finished_joining():
@@ -167,7 +170,7 @@ def test_an_up_removes_a_node_that_never_finished_joining():
 
     assert (
         take_only(swarm_checks.check_nodes(change_swarm(nodes=[node]))).command
-        == "make up KEEP_IMAGES=1"
+        == "./azure-swarm up --keep-images"
     )
 
 
@@ -200,11 +203,11 @@ def test_nodes_and_services_that_the_state_does_not_contain_are_removed():
     assert [(finding.what, finding.command) for finding in findings] == [
         (
             "Pulumi's state does not contain node extra-0.",
-            "make ssh HOST=manager-0 CMD='docker node update --availability drain extra-0'",
+            "./azure-swarm ssh --host manager-0 --cmd 'docker node update --availability drain extra-0'",
         ),
         (
             "Pulumi's state does not contain service extra.",
-            "make ssh HOST=manager-0 CMD='docker service rm extra'",
+            "./azure-swarm ssh --host manager-0 --cmd 'docker service rm extra'",
         ),
     ]
 
@@ -222,7 +225,7 @@ def test_living_services_and_nodes_that_the_state_has_lost_are_taken_over():
         "Pulumi's state does not contain service shop_web.",
         "It belongs to an application of this environment. "
         "'up' adopts it if examples/shop/compose.yaml declares it.",
-        "make up",
+        "./azure-swarm up",
     )
 
 
@@ -253,7 +256,7 @@ def test_a_locked_manager_is_unlocked():
             Finding(
                 "Manager manager-1 is locked.",
                 "With autolock, a manager needs a key after each restart.",
-                "make unlock",
+                "./azure-swarm unlock",
             )
         ]
 
@@ -274,7 +277,7 @@ def test_a_manager_that_is_cut_off_is_not_recreated():
 
     assert (
         finding.command
-        == "make ssh HOST=manager-1 CMD='sudo journalctl --unit docker --lines 20 --no-pager'"
+        == "./azure-swarm ssh --host manager-1 --cmd 'sudo journalctl --unit docker --lines 20 --no-pager'"
     )
 
 
@@ -309,7 +312,7 @@ def test_the_constraint_of_an_interrupted_leave_is_removed():
         "A leftover constraint keeps service shop_web off worker-0.",
         "A node's removal was interrupted, and the constraint that moved its tasks "
         "away was left behind.",
-        "make ssh HOST=manager-0 CMD='docker service update -d --constraint-rm "
+        "./azure-swarm ssh --host manager-0 --cmd 'docker service update -d --constraint-rm "
         r"'\''node.id!=id-worker-0'\'' shop_web'",
     )
     assert swarm_checks.check_drift(observation) == []
@@ -328,7 +331,7 @@ def test_a_service_that_lost_its_port_to_another_is_left_to_the_next_up():
     finding = take_only(swarm_checks.check_constraints(change_swarm(services=services)))
 
     assert finding.why.startswith("Service shop_web has taken its port there")
-    assert finding.command == "make up"
+    assert finding.command == "./azure-swarm up"
 
 
 def test_the_constraint_of_a_leave_under_way_is_fine():
@@ -369,7 +372,7 @@ def test_a_failed_update_is_found_with_the_swarms_message(files, source):
     ) == Finding(
         "The update of service shop_web is rollback_completed.",
         f"The swarm says: rollback completed. Fix the image or the compose file{source}.",
-        "make up",
+        "./azure-swarm up",
     )
 
 
@@ -403,7 +406,7 @@ def test_a_restart_loop_is_found_with_the_last_output():
         "The last task ended with: task: non-zero exit (3). Fix the image, the compose "
         "file (services.web in examples/shop/compose.yaml), or what the service "
         "depends on.",
-        "make up",
+        "./azure-swarm up",
         ("no database",),
     )
 
@@ -438,8 +441,11 @@ def test_the_restart_loop_of_a_global_service_names_the_node():
 @pytest.mark.parametrize(
     ("is_database", "advice"),
     [
-        ("false", "'make rollback' undoes it."),
-        ("true", "'make rollback SERVICE=shop_web' undoes it. It is a database"),
+        ("false", "'./azure-swarm rollback' undoes it."),
+        (
+            "true",
+            "'./azure-swarm rollback --service shop_web' undoes it. It is a database",
+        ),
     ],
 )
 def test_a_restart_loop_of_a_new_image_suggests_a_rollback(is_database, advice):
@@ -521,7 +527,7 @@ def test_a_server_that_swarm_leaves_down_is_found(ended, condition, cause):
 
     assert (finding.what, finding.command) == (
         "Service shop_web is missing a task, and swarm does not start it again.",
-        "make restart SERVICE=shop_web",
+        "./azure-swarm restart --service shop_web",
     )
     assert cause in finding.why
 
@@ -531,7 +537,7 @@ def test_a_task_that_runs_once_and_has_failed_is_found():
 
     assert (finding.what, finding.command) == (
         "Service shop_web has failed, and swarm does not start it again.",
-        "make logs SERVICE=shop_web",
+        "./azure-swarm logs --service shop_web",
     )
 
 
@@ -575,7 +581,7 @@ def test_a_task_that_cannot_be_scheduled_is_found_with_the_reason_of_every_node(
         "has 2 CPUs, the task reserves 64; "
         "worker-1: is ready with availability drain. "
         "Change the service's requirements, or add nodes.",
-        "make up",
+        "./azure-swarm up",
     )
 
 

@@ -1,4 +1,4 @@
-"""What `make doctor` says of the disk with the volumes, and of its backups."""
+"""What `doctor` says of the disk with the volumes, and of its backups."""
 
 import dataclasses
 import datetime
@@ -34,7 +34,7 @@ def test_a_full_disk_is_to_grow():
     assert examine(hosts=hosts, desired=desired) == [
         (
             "The data disk is 90% full.",
-            "sandbox/run pulumi config set storageDiskGib 128 -s dev && make up KEEP_IMAGES=1",
+            "./azure-swarm pulumi config set storageDiskGib 128 -s dev && ./azure-swarm up --keep-images",
         )
     ]
 
@@ -66,7 +66,12 @@ def test_a_service_that_a_killed_move_has_left_is_one_finding():
 
     assert examine(
         swarm=samples.make_swarm(services=[samples.make_service(spec)], tasks=[task])
-    ) == [("Service shop_web is waiting for the data disk.", "make up KEEP_IMAGES=1")]
+    ) == [
+        (
+            "Service shop_web is waiting for the data disk.",
+            "./azure-swarm up --keep-images",
+        )
+    ]
 
 
 @pytest.mark.parametrize(
@@ -75,10 +80,13 @@ def test_a_service_that_a_killed_move_has_left_is_one_finding():
         (LastBackup("prod-1", 2 * _DAY), []),
         (
             LastBackup("prod-1", 3 * _DAY),
-            [("The newest backup is prod-1, 3 days old.", "make backup")],
+            [("The newest backup is prod-1, 3 days old.", "./azure-swarm backup")],
         ),
         (LastBackup("", _DAY), []),
-        (LastBackup("", 3 * _DAY), [("The volumes have no backup.", "make backup")]),
+        (
+            LastBackup("", 3 * _DAY),
+            [("The volumes have no backup.", "./azure-swarm backup")],
+        ),
         (LastBackup(error="no login"), []),
     ],
     ids=["recent", "old", "new disk", "none", "unknown"],
@@ -164,7 +172,7 @@ def test_a_volume_keeps_its_options(options, found, differs):
 
     what = "Volume data on worker-0 has other options than service shop_web asks for."
     assert [(one.what, one.command) for one in findings] == [
-        (what, "make up")
+        (what, "./azure-swarm up")
     ] * differs
 
 

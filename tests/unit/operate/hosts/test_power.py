@@ -115,15 +115,17 @@ def test_the_advice_names_the_stopped_machines_and_the_command(switch):
     switch.stopped = {"worker-1"}
     assert (
         find(make_stack()).advice
-        == "worker-1 is stopped. Run 'make recover CLOUD=azure' to start it"
+        == "worker-1 is stopped. Run './azure-swarm recover --cloud azure' to start it"
     )
     switch.stopped = {"worker-1", "manager-0"}
     assert (
         find(make_stack()).advice
-        == "manager-0, worker-1 are stopped. Run 'make recover CLOUD=azure' to start them"
+        == "manager-0, worker-1 are stopped. Run './azure-swarm recover --cloud azure' to start them"
     )
     switch.stopped = {"jump", "manager-0", "worker-0", "worker-1"}
-    assert find(make_stack()).advice.endswith("'make wake CLOUD=azure' to start them")
+    assert find(make_stack()).advice.endswith(
+        "'./azure-swarm wake --cloud azure' to start them"
+    )
 
 
 @pytest.mark.parametrize(
@@ -212,7 +214,7 @@ def test_a_manager_that_does_not_start_keeps_nothing_else_asleep(switch, key):
         wake(machines, managers=3, key=key)
 
     assert str(caught.value) == (
-        "'az vm start' failed: no. manager-2 is stopped. Run 'make recover' to "
+        "'az vm start' failed: no. manager-2 is stopped. Run './azure-swarm recover' to "
         "start it."
     )
     assert switch.log == [
@@ -356,7 +358,7 @@ def test_a_worker_that_does_not_stop_keeps_nothing_else_awake(switch):
 
     with pytest.raises(
         operate.ToolError,
-        match=r"no\. Machines that are still running cost money. Run 'make sleep'",
+        match=r"no\. Machines that are still running cost money. Run './azure-swarm sleep'",
     ):
         sleep.run(open_stack(make_stack()))
 
@@ -380,7 +382,7 @@ def test_a_protected_stack_is_not_stopped(switch):
 
     with pytest.raises(
         operate.ToolError,
-        match=r"Stack dev is protected\. Set protect to false, and run 'make up KEEP_IMAGES=1'",
+        match=r"Stack dev is protected\. Set protect to false, and run './azure-swarm up --keep-images'",
     ):
         sleep.run(open_stack(make_stack(protected)))
 
@@ -403,7 +405,7 @@ def test_a_question_without_a_terminal_is_explained(monkeypatch):
 
     monkeypatch.setattr("builtins.input", ask)
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
-    with pytest.raises(operate.ToolError, match="with PULUMI_SKIP_CONFIRMATIONS=true"):
+    with pytest.raises(operate.ToolError, match="with --yes"):
         messages.confirm("Really?")
     monkeypatch.setenv("PULUMI_SKIP_CONFIRMATIONS", "true")
     assert messages.confirm("Really?")
@@ -419,7 +421,7 @@ def test_up_refresh_status_and_doctor_name_the_command_at_once(switch, capsys):
     # Any request to these hosts raises an AttributeError.
     connect = connect_to(object())
     switch.stopped = {"manager-0"}
-    advice = "manager-0 is stopped. Run 'make recover' to start it"
+    advice = "manager-0 is stopped. Run './azure-swarm recover' to start it"
 
     with pytest.raises(operate.ToolError, match=advice):
         up.run(open_stack(make_stack()))
@@ -430,7 +432,7 @@ def test_up_refresh_status_and_doctor_name_the_command_at_once(switch, capsys):
     assert status.run(open_stack(make_stack(), connect=connect)) == 1
     verdict, _why, command, *_ = capsys.readouterr().out.splitlines()
     assert verdict == "Not healthy: machine manager-0 is stopped. Release unknown."
-    assert command == "> make recover"
+    assert command == "> ./azure-swarm recover"
 
 
 def test_up_continues_without_a_stopped_worker(switch, capsys):
@@ -438,7 +440,7 @@ def test_up_continues_without_a_stopped_worker(switch, capsys):
 
     assert up.run(open_stack(make_stack())) == 0
     assert (
-        "worker-0 is stopped. Run 'make recover' to start it.\n"
+        "worker-0 is stopped. Run './azure-swarm recover' to start it.\n"
         in capsys.readouterr().err
     )
 

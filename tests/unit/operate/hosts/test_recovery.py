@@ -45,7 +45,7 @@ def test_the_only_manager_gets_a_new_certificate_and_workers_join_again_with_an_
     assert machines.all["manager-0"].state == "active"
     assert str(caught.value) == (
         "The certificates of worker-0, worker-1 expired while they were stopped. "
-        "Run 'make up KEEP_IMAGES=1' to join them to the swarm again."
+        "Run './azure-swarm up --keep-images' to join them to the swarm again."
     )
 
 
@@ -72,14 +72,14 @@ def test_which_of_several_managers_continues_is_for_people_to_decide(
 
     with pytest.raises(
         operate.ToolError,
-        match=f"{names[-1]} expired while .* Run 'make doctor' for the recovery steps",
+        match=f"{names[-1]} expired while .* Run './azure-swarm doctor' for the recovery steps",
     ):
         wake(machines, managers=managers, key=key)
 
     assert switch.log[-1] == "start worker-0 worker-1"
 
 
-LEAVE = "make ssh HOST=manager-{} CMD='docker swarm leave --force' && "
+LEAVE = "./azure-swarm ssh --host manager-{} --cmd 'docker swarm leave --force' && "
 
 
 def find_way_out(hosts, **changes):
@@ -108,7 +108,7 @@ def test_with_autolock_a_swarm_without_a_quorum_starts_anew():
     ) in finding.why
     assert (
         finding.command
-        == f"{LEAVE.format(0)}make refresh FORCE=1 && make up KEEP_IMAGES=1"
+        == f"{LEAVE.format(0)}./azure-swarm refresh --force && ./azure-swarm up --keep-images"
     )
 
 
@@ -117,7 +117,7 @@ def test_the_only_manager_gets_a_new_certificate():
         "The swarm certificate of manager-0 has expired.",
         "Its host was stopped for too long to rejoin the swarm automatically. "
         "This command renews the certificate.",
-        "make wake",
+        "./azure-swarm wake",
     )
 
 
@@ -129,10 +129,10 @@ def test_one_of_several_managers_continues_after_all_certificates_have_expired()
     assert finding.why == (
         "The certificates of manager-0, manager-1, manager-2 expired while they were "
         "stopped, so they cannot rejoin the swarm automatically. To recover, let "
-        "manager-0 continue alone, then run 'make up KEEP_IMAGES=1'."
+        "manager-0 continue alone, then run './azure-swarm up --keep-images'."
     )
     assert finding.command == (
-        "make ssh HOST=manager-0 CMD='sudo systemctl stop docker.socket docker && sudo mv "
+        "./azure-swarm ssh --host manager-0 --cmd 'sudo systemctl stop docker.socket docker && sudo mv "
         "/var/lib/docker/swarm/docker-state.json /var/tmp/ && sudo systemctl start "
         "docker && docker swarm init "
         "--force-new-cluster --advertise-addr 10.0.0.1 > /dev/null'"
@@ -148,7 +148,7 @@ def test_with_autolock_nothing_brings_managers_with_expired_certificates_back():
     assert "To recover, abandon this swarm" in finding.why
     assert (
         finding.command
-        == f"{LEAVE.format(0)}{LEAVE.format(1)}make refresh FORCE=1 && make up KEEP_IMAGES=1"
+        == f"{LEAVE.format(0)}{LEAVE.format(1)}./azure-swarm refresh --force && ./azure-swarm up --keep-images"
     )
 
 
@@ -166,5 +166,5 @@ def test_an_up_lets_a_worker_with_an_expired_certificate_join_again():
         "The swarm certificate of worker-0 has expired.",
         "The host was stopped for too long to rejoin automatically. "
         "'up' joins it to the swarm again.",
-        "make up KEEP_IMAGES=1",
+        "./azure-swarm up --keep-images",
     )

@@ -288,7 +288,7 @@ def test_a_second_run_leaves_the_hosts_of_the_first_alone(machines):
 
     assert (
         str(second)
-        == "Another 'make reboot' is working on host 'worker-0'. Wait for it to finish."
+        == "Another './azure-swarm reboot' is working on host 'worker-0'. Wait for it to finish."
     )
     assert first == ["worker-0", "worker-1"]
     assert [change for change in machines.changes if change.startswith("restart")] == [

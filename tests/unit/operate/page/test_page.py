@@ -1,4 +1,4 @@
-"""What `make page` shows, how it keeps that up to date, and what its server answers to whom."""
+"""What `page` shows, how it keeps that up to date, and what its server answers to whom."""
 
 import asyncio
 import fcntl
@@ -55,7 +55,9 @@ def test_the_view_has_the_status_the_findings_and_what_the_load_balancer_hears()
         "manager-0",
         "worker-0",
     ]
-    assert [finding["command"] for finding in shown["findings"]] == ["make wake"]
+    assert [finding["command"] for finding in shown["findings"]] == [
+        "./azure-swarm wake"
+    ]
     assert shown["balancer"] == {"worker-0": {"80": "ready"}}
 
 
@@ -205,8 +207,8 @@ def test_a_stack_that_is_not_deployed_says_so(monkeypatch):
     shown = collect(test_inspection.make_deployed({}, []), make_machines())
 
     assert shown["error"] == (
-        "Stack dev is not deployed in the sandbox: 'make up' deploys it there. "
-        "If it is on Azure, add CLOUD=azure."
+        "Stack dev is not deployed in the sandbox: './azure-swarm up' deploys it there. "
+        "If it is on Azure, add --cloud azure."
     )
 
 

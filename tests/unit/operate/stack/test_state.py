@@ -18,7 +18,7 @@ ACCESS = {
 SECRET = {"4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270"}
 SUBSCRIPTION = "11111111-2222-3333-4444-555555555555"
 GROUP = f"/subscriptions/{SUBSCRIPTION}/resourceGroups/shop"
-UP = "'make up'"
+UP = "'./azure-swarm up'"
 
 
 def make_export(*resources):
@@ -107,7 +107,7 @@ def test_an_empty_state_has_no_nodes_and_means_that_nothing_is_deployed(export):
     assert state.read_swarm(export).nodes == {}
     assert open_state(export).explain_absence() == (
         f"Stack dev is not deployed in the sandbox: {UP} deploys it there. "
-        "If it is on Azure, add CLOUD=azure."
+        "If it is on Azure, add --cloud azure."
     )
 
 
@@ -121,7 +121,7 @@ def test_an_unfinished_up_is_explained_by_its_resources():
 
     assert open_state(export).explain_absence() == (
         "The last 'up' of stack dev has not finished, and has created 2 resources. "
-        f"Unless it is still running, run {UP} to continue, or 'make down' to clean up."
+        f"Unless it is still running, run {UP} to continue, or './azure-swarm down' to clean up."
     )
 
 
@@ -186,7 +186,7 @@ def test_an_unknown_or_ambiguous_host_is_refused(name):
 
     assert (
         str(caught.value)
-        == f"HOST must be one of worker-1-0a1b2c, worker-1-3d4e5f; got '{name}'."
+        == f"--host must be one of worker-1-0a1b2c, worker-1-3d4e5f; got '{name}'."
     )
 
 
@@ -235,7 +235,7 @@ def test_outputs_without_connection_settings_are_refused(outputs):
 
     assert str(caught.value) == (
         "The stack has no output 'access', which says how to reach its hosts. "
-        "Run 'make up' to add it."
+        "Run './azure-swarm up' to add it."
     )
 
 

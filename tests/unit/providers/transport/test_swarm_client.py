@@ -122,7 +122,7 @@ LOST = (
     "Tasks keep running, but nothing can be changed. Bring another manager back. "
     "If the other managers are permanently lost, run 'docker swarm init "
     "--force-new-cluster --advertise-addr 10.0.0.12 > /dev/null' on manager-2, "
-    "then run 'make refresh && make up KEEP_IMAGES=1'. "
+    "then run './azure-swarm refresh && ./azure-swarm up --keep-images'. "
     "With autolock, Docker refuses that command, "
     "and 'azure-swarm doctor' prints the alternative."
 )

@@ -41,7 +41,7 @@ async def _pass_time(machines):
 
 
 def _restart(provider):
-    """Restart worker-0 as `make reboot` does."""
+    """Restart worker-0 as `reboot` does."""
     spec = planner.NodeSpec("worker-0", Role.WORKER, "active", {})
 
     async def main():
