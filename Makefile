@@ -77,7 +77,8 @@ check: unit ## Run the linter, the formatter, the type checker and the unit test
 
 unit: ## Run the unit tests
 	@tools/setup/run venv
-	@env -u MAKEFLAGS $(python) -m pytest -q -m '$(or $(marked),not long)' -n auto --dist worksteal $(wildcard tests/unit examples/*/test_*.py)
+	@env -u MAKEFLAGS $(python) -m pytest -q -p tests.progress -m '$(or $(marked),not long)' -n auto --dist worksteal \
+		$(wildcard tests/unit examples/*/test_*.py)
 
 test: setup ## Run `check` without its slow tests, and deploy, change and destroy an environment on your machine
 	@$(MAKE) --no-print-directory -j 2 check test-smoke \
@@ -109,9 +110,9 @@ test-all: test-ci test-long ## Run `test-ci` and `test-long`
 test-edits:
 	@env -u MAKEFLAGS nice -n 4 $(python) -m pytest -p tests.progress -m '$(marked)' -n 2 --dist loadfile tests/upgrade tests/edits tests/simulation tests/team
 
-# These tests wait about half of their time, so run three files in parallel. Short files come last.
+# These tests wait about half of their time, so run three files in parallel.
 test-suites:
-	@env -u MAKEFLAGS $(python) -m pytest -p tests.progress -m '$(marked)' -n 3 --dist loadfile --no-loadscope-reorder \
+	@env -u MAKEFLAGS $(python) -m pytest -p tests.progress -p tests.order -m '$(marked)' -n 3 --dist loadfile --no-loadscope-reorder \
 		tests/installed tests/e2e tests/setup tests/languages tests/sandbox tests/recipes tests/apps tests/client tests/azure tests/page
 
 test-kernel: ## Test the sandbox on an ordinary kernel in a virtual machine (4 to 10 minutes)

@@ -1,4 +1,4 @@
-"""What `-p tests.progress` prints about a parallel run."""
+"""The plugins of a parallel run: its order, and what it prints about durations."""
 
 import os
 import subprocess
@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from tests import checkout
+from tests import checkout, order
 
 pytestmark = pytest.mark.slow
 
@@ -32,12 +32,12 @@ seconds  cases  folder
 """
 
 
-def run_pytest(folder, *options):
-    for name, text in _FILES.items():
+def run_pytest(folder, *options, files=_FILES):
+    for name, text in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(text)
     return subprocess.run(
-        [sys.executable, "-m", "pytest", "-p", "progress", "-n", "2", *options],
+        [sys.executable, "-m", "pytest", "-p", "progress", *options],
         cwd=folder,
         env={"PATH": os.defpath, "PYTHONPATH": str(checkout.ROOT / "tests")},
         capture_output=True,
@@ -46,15 +46,33 @@ def run_pytest(folder, *options):
 
 
 def test_files_and_failures_are_reported_at_once_and_folders_at_the_end(tmp_path):
-    progress, _, summary = run_pytest(tmp_path).partition("= FAILURES =")
+    output = run_pytest(tmp_path, "-n", "2")
 
+    progress, _, summary = output.partition("= FAILURES =")
     assert "tests/unit/test_two.py ended after 60 s" in progress
     assert "FAILED tests/unit/test_two.py::test_fails (call)" in progress
     assert _TABLE in summary
 
 
 def test_a_quiet_run_reports_only_the_folders(tmp_path):
-    output = run_pytest(tmp_path, "-q")
+    output = run_pytest(tmp_path, "-n", "2", "-q")
 
     assert _TABLE in output
     assert "ended after" not in output
+
+
+def test_the_slowest_files_start_first_with_their_tests_in_order(tmp_path):
+    first, second, *_ = order.SLOWEST
+    other = "tests/apps/test_one.py"
+    text = "def test_b(): pass\ndef test_a(): pass"
+    files = dict.fromkeys([other, second, first], text)
+
+    output = run_pytest(tmp_path, "-p", "order", "--co", "-q", *files, files=files)
+
+    assert output.splitlines()[:6] == [
+        f"{file}::test_{name}" for file in (first, second, other) for name in "ba"
+    ]
+
+
+def test_the_slowest_files_exist():
+    assert [file for file in order.SLOWEST if not (checkout.ROOT / file).exists()] == []
