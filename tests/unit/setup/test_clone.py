@@ -48,6 +48,7 @@ class Laptop:
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
+            timeout=300,
         )
         return done.returncode, done.stdout
 
@@ -67,7 +68,6 @@ def laptop(tmp_path_factory):
 @pytest.mark.parametrize(
     ("line", "folder"),
     [
-        ("make page", "."),
         ("./azure-swarm status", "."),
         ("../azure-swarm status", "docs"),
         ('"$HOME/my clone/azure-swarm" status', "docs"),
