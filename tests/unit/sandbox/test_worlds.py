@@ -53,7 +53,7 @@ class Machine:
         for name in ("pulumi", "pulumi-language-python"):
             program = folder / "bin" / name
             program.write_text(
-                f'#!/bin/sh\necho "$PULUMI_BACKEND_URL" >>{self.states}\n'
+                f'#!/bin/sh\n[ "$1" = version ] || echo "$PULUMI_BACKEND_URL" >>{self.states}\n'
             )
             program.chmod(0o755)
         self.checkout = self._clone("checkout")
