@@ -28,6 +28,11 @@ _FOREIGN = (
     "VIRTUAL_ENV",
 )
 _SHARED = "AZURE_SWARM_CACHE"
+# The largest packages, by the names of their folders. No other package installs files there.
+_LINKED = (
+    *("asyncssh", "cryptography", "debugpy", "grpc", "grpcio", "pip"),
+    *("pulumi", "pulumi_azure_native", "pygments", "rich"),
+)
 
 
 class User:
@@ -110,15 +115,15 @@ def create_git_remote(folder):
 
 
 def create_virtualenv(folder):
-    """Create a virtual environment that links to the checkout's pip and SDK of Azure.
+    """Create a virtual environment that links to the checkout's largest packages.
 
-    Unpacking that SDK takes longer than all other packages together. The tutorial's project
-    still installs everything itself.
+    That saves unpacking and compiling them. The tutorial's project still installs
+    everything itself.
     """
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", folder], check=True)
     (packages,) = folder.glob("lib/*/site-packages")
     for entry in pathlib.Path(sysconfig.get_path("purelib")).iterdir():
-        if entry.name.partition("-")[0] in ("pip", "pulumi_azure_native"):
+        if entry.name.partition("-")[0] in _LINKED:
             (packages / entry.name).symlink_to(entry)
 
 
