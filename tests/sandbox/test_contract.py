@@ -122,6 +122,7 @@ def test_the_engine_stores_its_defaults(swarm):
             lambda spec: spec.update(EndpointSpec={"Mode": "dnsrr"}),
             True,
             id="endpoint mode",
+            marks=pytest.mark.long,
         ),
         pytest.param(
             lambda spec: spec["TaskTemplate"].update(ForceUpdate=1),
@@ -134,6 +135,7 @@ def test_the_engine_stores_its_defaults(swarm):
             ),
             True,
             id="container label",
+            marks=pytest.mark.long,
         ),
         pytest.param(
             lambda spec: spec.update(Labels={"a": "b"}), False, id="service label"
@@ -151,6 +153,7 @@ def test_the_engine_stores_its_defaults(swarm):
             ),
             False,
             id="in capitals",
+            marks=pytest.mark.long,
         ),
         pytest.param(
             lambda spec: (
@@ -168,6 +171,7 @@ def test_the_engine_stores_its_defaults(swarm):
             ),
             True,
             id="such a constraint and a forced update",
+            marks=pytest.mark.long,
         ),
     ],
 )

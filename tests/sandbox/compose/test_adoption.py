@@ -167,7 +167,7 @@ def test_adoption_reports_and_updates_only_services_that_differ(stack, file):
     assert not _select(after, "shop_web") & _select(before, "shop_web")
 
 
-@pytest.mark.parametrize("adopted", [True, False])
+@pytest.mark.parametrize("adopted", [True, pytest.param(False, marks=pytest.mark.long)])
 def test_a_changed_config_updates_the_services_that_mount_it(stack, file, adopted):
     if adopted:
         _deploy(stack.engine, file, 3)
