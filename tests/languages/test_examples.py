@@ -17,8 +17,13 @@ from tests.languages import programs
 _EXAMPLES = checkout.ROOT / "examples"
 # Your own sandbox may have the usual addresses.
 _SPACE = "10.146.0.0/16"
-_OWN_SPACE = {
-    "yaml": ("Pulumi.yaml", "applications:", f"addressSpace: {_SPACE}\n      "),
+_ADDED_INPUTS = {
+    # CI runs this one, and saves two hosts.
+    "yaml": (
+        "Pulumi.yaml",
+        "applications:",
+        f"addressSpace: {_SPACE}\n      workers: 0\n      ",
+    ),
     "typescript": ("index.ts", "applications:", f'addressSpace: "{_SPACE}", '),
     "go": ("main.go", "Applications:", f'AddressSpace: pulumi.String("{_SPACE}"), '),
 }
@@ -56,7 +61,7 @@ def _lay_out(folder, language):
     ignored = shutil.ignore_patterns(".sandbox", "sdks", "node_modules")
     shutil.copytree(_EXAMPLES / language, folder, ignore=ignored, dirs_exist_ok=True)
 
-    name, before, line = _OWN_SPACE[language]
+    name, before, line = _ADDED_INPUTS[language]
     program = (folder / name).read_text()
     (folder / name).write_text(program.replace(before, line + before))
     # The tests do not reach Docker Hub.
