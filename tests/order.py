@@ -14,7 +14,6 @@ SLOWEST = (
     "tests/sandbox/compose/test_adoption.py",
     "tests/sandbox/compose/test_parity.py",
     "tests/sandbox/compose/test_pulumi.py",
-    "tests/e2e/test_everyday.py",
     "tests/sandbox/test_attached_disk.py",
     "tests/installed/test_spoke.py",
     "tests/languages/test_examples.py",

@@ -16,7 +16,8 @@ from azure_swarm.sandbox import home
 from tests.e2e import environment
 
 NAME = "plain"
-UID = 47110
+# Tests edit the user's files, so a developer who is not root lends their own ID.
+UID = os.getuid() or 47110
 CHECKOUT = "azure-swarm"
 # The command finds its project from any folder of the checkout.
 COMMAND = f"env --chdir={CHECKOUT}/docs ../azure-swarm"
@@ -141,7 +142,7 @@ def create(folder: pathlib.Path) -> Iterator[PlainUser]:
     for name in ("toolchain", "images"):
         (own / name).symlink_to(cache / name)
     entry = f"{NAME}:x:{UID}:{grp.getgrnam('docker').gr_gid}::{user.home}:/bin/bash\n"
-    (folder / "passwd").write_text(pathlib.Path("/etc/passwd").read_text() + entry)
+    (folder / "passwd").write_text(entry + pathlib.Path("/etc/passwd").read_text())
     subprocess.run(
         [*ROOT, "chown", "--recursive", "--no-dereference", str(UID), user.home],
         check=True,

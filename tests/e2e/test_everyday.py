@@ -1,25 +1,25 @@
-"""An ordinary day with dev: the commands of docs/everyday.md, an edit and two mistakes.
+"""An ordinary day with the shop: the commands of docs/everyday.md, an edit and two mistakes.
 
 A plain user runs them: from another folder, not as root, and without .venv.
 
-The tests share the environment and run in order.
+The tests share the environment and run in order. CI runs the same commands in
+test_ordinary.py, which saves a deployment.
 """
 
 import contextlib
-import itertools
 import json
 import pathlib
 import re
-import socket
 import urllib.request
 
 import pytest
 
 from azure_swarm.operate import audit
 from tests import browser
-from tests.e2e import environment, mishaps, plain_user
+from tests.e2e import mishaps, plain_user
 
-SERVICES = ["shop_api", "shop_edge", "shop_store", "shop_web"]
+pytestmark = pytest.mark.long
+
 LOST = "requests were lost"
 SHELL = f"{plain_user.COMMAND} sandbox"
 
@@ -84,29 +84,6 @@ def test_the_swarm_matches_the_outputs(dev):
     assert answer["digest"] in dev.outputs["stacks"]["shop"]["web"]
 
 
-def test_cloud_init_reports_no_error_on_the_hosts(dev):
-    hosts = [dev.find(host) for host in ("manager-0", "worker-0", "net-jump")]
-
-    # The command fails with exit code 2 if there were recoverable errors, although the
-    # status is still "done".
-    assert [
-        environment.docker("exec", host, "cloud-init", "status").strip()
-        for host in hosts
-    ] == ["status: done"] * 3
-
-
-def test_the_status_is_text_or_json_or_refreshed_in_place(user):
-    assert "shop_web.1" in user.command("status")
-    assert json.loads(user.command("status", "--json"))["trouble"] == ""
-    # `script` gives it a terminal.
-    watch = f"{plain_user.COMMAND} status --watch"
-    with contextlib.closing(
-        user.follow(f"timeout 300 script --quiet --command '{watch}' /dev/null")
-    ) as lines:
-        screens = (line for line in lines if "\033[H" in line)
-        assert len(list(itertools.islice(screens, 2))) == 2
-
-
 def test_the_page_shows_the_tasks_of_each_host_and_follows_an_up(user):
     page = user.follow(f"make --no-print-directory -C {plain_user.CHECKOUT} page")
     with contextlib.closing(page), browser.start() as tab:
@@ -133,28 +110,6 @@ def test_addresses_and_findings_are_printed(user):
     assert user.command("doctor") != ""
 
 
-def test_a_command_runs_on_a_host_or_in_a_container_and_reads_its_input(user):
-    assert user.command("ssh", "worker-0", "--", "hostname").startswith("worker-0-")
-    assert user.command("ssh", "worker-0", "--", "wc -c", text="four").strip() == "4"
-    assert user.command("exec", "web", "--", "wc -c", text="four").strip() == "4"
-    # The host does not expand it.
-    name, same_name = user.command(
-        "exec", "web", "--", "echo $HOSTNAME && cat /etc/hostname"
-    ).split()
-    assert name == same_name
-
-
-def test_hosts_are_reached_although_no_name_leads_to_them(user):
-    worker = user.command("ssh", "worker-0", "--", "hostname").strip()
-
-    assert (
-        user.command(
-            "ssh", "manager-0", "--", f"getent hosts {worker} || echo unknown"
-        ).strip()
-        == "unknown"
-    )
-
-
 def test_logs_are_ordered_by_time_over_all_tasks(user):
     entries = [
         json.loads(line) for line in user.command("logs", "edge", "--json").splitlines()
@@ -163,47 +118,6 @@ def test_logs_are_ordered_by_time_over_all_tasks(user):
     assert entries == sorted(entries, key=lambda entry: str(entry["time"]))
     assert len({entry["host"] for entry in entries}) == 3
     assert "| " in user.command("logs", "edge")
-
-
-def test_a_private_port_of_a_service_answers_here_until_ctrl_c(user):
-    output = user.follow(f"{plain_user.COMMAND} forward store 16379:6379")
-
-    assert any(
-        line.startswith("Forwarding 127.0.0.1:16379 to port 6379") for line in output
-    )
-    with socket.create_connection(("127.0.0.1", 16379), 10) as connection:
-        connection.sendall(b"PING\r\n")
-        assert connection.recv(64).startswith(b"-NOAUTH")
-    output.close()
-    with pytest.raises(ConnectionRefusedError):
-        socket.create_connection(("127.0.0.1", 16379), 10)
-
-
-def test_ssh_and_docker_know_the_environment_in_every_folder(user):
-    user.command("ssh-config")
-    assert user.run("ssh manager-0.azure-swarm-dev hostname").startswith("manager-0-")
-    user.command("context-rm")
-
-    user.command("context")
-
-    listed = user.run(
-        "docker --context azure-swarm-dev service ls --format '{{.Name}}'"
-    )
-    assert sorted(listed.split()) == SERVICES
-    assert user.run("ssh worker-0.azure-swarm-dev hostname").startswith("worker-0-")
-
-    user.command("context-rm")
-    assert user.run("docker context ls --format '{{.Name}}'") == "default\n"
-    assert list(user.home.glob(".ssh/**/key")) == []
-
-
-def test_bash_completes_the_names_of_services(user):
-    names = user.command("names").splitlines()
-
-    assert {name for name in names if name.startswith("SERVICE=")} == {
-        f"SERVICE={name}" for name in SERVICES
-    }
-    assert "_azure_swarm" in user.command("completion", "bash")
 
 
 def test_a_restart_loses_no_request_and_is_no_change(dev):
@@ -217,7 +131,6 @@ def test_a_restart_loses_no_request_and_is_no_change(dev):
     assert dev.changes() == {}
 
 
-@pytest.mark.long
 def test_a_refresh_after_a_restart_is_no_change(dev):
     dev.run("restart", "web")
 
@@ -226,7 +139,6 @@ def test_a_refresh_after_a_restart_is_no_change(dev):
     assert dev.changes() == {}
 
 
-@pytest.mark.long
 def test_plain_pulumi_works_in_the_shell_of_the_sandbox(user):
     output = user.run(
         SHELL,
@@ -255,21 +167,6 @@ def test_the_hosts_break_exactly_the_accepted_rules_of_the_audit(dev):
     assert [rule for rule in rules if rule["result"] == "fail"] == []
 
 
-def test_no_file_has_a_plain_secret(dev):
-    key = dev.pulumi("stack", "output", "operatorKey", "--show-secrets").splitlines()[1]
-    secrets = [key, dev.read_token("registry-push-password")]
-
-    texts = {
-        path: path.read_text(errors="replace")
-        for path in dev.state.rglob("*")
-        if path.is_file()
-    }
-
-    for secret in secrets:
-        assert [path for path, text in texts.items() if secret in text] == []
-
-
-@pytest.mark.long
 def test_an_edit_is_previewed_and_a_restart_of_sshd_during_its_up_does_no_harm(dev):
     dev.edit(
         "examples/shop/compose.yaml",
@@ -291,7 +188,6 @@ def test_an_edit_is_previewed_and_a_restart_of_sshd_during_its_up_does_no_harm(d
     assert code == 0, output
 
 
-@pytest.mark.long
 def test_data_follows_another_storage_host(dev):
     orders = dev.count_orders("PUT", "orders/customer/first-order")
     dev.configure(storageHost="worker-0")
@@ -307,7 +203,6 @@ def test_data_follows_another_storage_host(dev):
     dev.up("--expect-no-changes")
 
 
-@pytest.mark.long
 def test_a_wrong_setting_is_refused_in_one_sentence_and_changes_nothing(dev):
     dev.configure(workerSize="huge")
 
@@ -322,7 +217,6 @@ def test_a_wrong_setting_is_refused_in_one_sentence_and_changes_nothing(dev):
     dev.up("--expect-no-changes")
 
 
-@pytest.mark.long
 def test_a_wrong_key_in_a_compose_file_is_refused_with_file_and_key(dev):
     dev.edit(
         "examples/shop/compose.yaml",

@@ -1,13 +1,17 @@
-"""Ordinary compose files on any kernel, and one successful run of each maintenance task.
+"""Ordinary compose files on any kernel, and one successful run of each everyday command
+and maintenance task.
+
+A plain user runs them: not as root, and without .venv.
 
 The tests share the environment and run in order. The variations of each task have their own
 files and environments, and the mark `long`.
 """
 
-import dataclasses
+import contextlib
+import copy
 import hashlib
+import itertools
 import json
-import os
 import pathlib
 import shutil
 import socket
@@ -18,16 +22,23 @@ import pytest
 import yaml
 
 from azure_swarm.components.network import ingress
+from azure_swarm.operate import audit
 from azure_swarm.operate.stack import state
 from azure_swarm.providers.swarm.transport import image_registry
 from azure_swarm.sandbox import home
-from tests import load, waiting, webhook
-from tests.e2e import environment, logins
+from tests import browser, checkout, load, waiting, webhook
+from tests.e2e import environment, logins, plain_user
 
 PORT = 8080
 PROXY_PORT = 8081
 UDP_PORT = 7007
 CHORES = "chores=examples/chores/compose.yaml"
+SERVICES = [
+    *("chores_tick", "chores_worker"),
+    *("plain_back", "plain_front", "plain_proxy", "plain_store"),
+]
+# The sections of the audit about hosts, their engines and their files.
+HOST_RULES = ("1.", "2.", "3.")
 HOST_CONFIG = """\
 #cloud-config
 write_files: [{path: /etc/team, content: platform}]
@@ -51,25 +62,31 @@ def personal_key(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def plain(tmp_path_factory, personal_key):
+def user(tmp_path_factory):
+    with plain_user.create(tmp_path_factory.mktemp("user")) as created:
+        yield created
+
+
+@pytest.fixture(scope="module", autouse=True)
+def plain(user, personal_key):
     """One manager and one worker, with the applications `plain` and `chores`."""
-    folder = tmp_path_factory.mktemp("plain")
+    env = plain_user.Environment(user)
     here = pathlib.Path(__file__).parent
-    with environment.create(folder, f"azsw-plain-{os.getpid()}", {}) as env:
-        shutil.copytree(here / "ordinary", env.folder / "examples/plain")
-        shutil.copytree(here / "chores", env.folder / "examples/chores")
-        (env.folder / "hosts.yaml").write_text(HOST_CONFIG)
-        write_settings(
-            env,
-            workers="1",
-            applications=["plain=examples/plain/compose.yaml", CHORES],
-            autolock="true",
-            backups={"schedule": "0 3 * * *"},
-            hostConfig="hosts.yaml",
-            operators={"alice": personal_key.with_suffix(".pub").read_text()},
-        )
-        env.run("up")
-        yield env
+    shutil.copytree(here / "ordinary", env.folder / "examples/plain")
+    shutil.copytree(here / "chores", env.folder / "examples/chores")
+    (env.folder / "hosts.yaml").write_text(HOST_CONFIG)
+    write_settings(
+        env,
+        workers="1",
+        applications=["plain=examples/plain/compose.yaml", CHORES],
+        autolock="true",
+        backups={"schedule": "0 3 * * *"},
+        hostConfig="hosts.yaml",
+        operators={"alice": personal_key.with_suffix(".pub").read_text()},
+    )
+    env.make("up")
+    yield env
+    env.make("down")
 
 
 def run_on(env, host, script):
@@ -145,6 +162,156 @@ def test_a_udp_port_answers_every_client(plain, name, port, sees_client):
     assert plain.outputs["ingress"][f"{name}:{port}/udp"] == f"udp://{address}:{port}"
 
 
+def test_cloud_init_reports_no_error_on_the_hosts(plain):
+    hosts = [plain.find(host) for host in ("manager-0", "worker-0", "net-jump")]
+
+    # The command fails with exit code 2 if there were recoverable errors, although the
+    # status is still "done".
+    assert [
+        environment.docker("exec", host, "cloud-init", "status").strip()
+        for host in hosts
+    ] == ["status: done"] * 3
+
+
+def test_the_status_is_text_or_json_or_refreshed_in_place(user):
+    assert "plain_front.1" in user.command("status")
+    assert json.loads(user.command("status", "--json"))["trouble"] == ""
+    # `script` gives it a terminal.
+    watch = f"{plain_user.COMMAND} status --watch"
+    with contextlib.closing(
+        user.follow(f"timeout 300 script --quiet --command '{watch}' /dev/null")
+    ) as lines:
+        screens = (line for line in lines if "\033[H" in line)
+        assert len(list(itertools.islice(screens, 2))) == 2
+
+
+def test_the_page_shows_the_tasks_of_each_host_and_follows_an_up(user):
+    page = user.follow(f"make --no-print-directory -C {plain_user.CHECKOUT} page")
+    with contextlib.closing(page), browser.start() as tab:
+        tab.open(next(page).strip())
+        tab.wait_for("Healthy", 60)
+        hosts = tab.evaluate(
+            "[...document.querySelectorAll('.hosts > li')].map(host => host.innerText)"
+        )
+        up = user.follow(f"make --no-print-directory -C {plain_user.CHECKOUT} up")
+        next(up)
+        tab.wait_for("An up is running", 60)
+        assert list(up)[-1].startswith("Healthy. ")
+        tab.wait_for("Healthy", 60)
+
+    assert [host.count("plain_proxy") for host in hosts] == [1, 0]
+    assert sum(host.count("plain_front") for host in hosts) == 2
+    assert tab.messages == []
+
+
+def test_a_command_runs_on_a_host_or_in_a_container_and_reads_its_input(user):
+    assert user.command("ssh", "worker-0", "--", "hostname").startswith("worker-0-")
+    assert user.command("ssh", "worker-0", "--", "wc -c", text="four").strip() == "4"
+    assert user.command("exec", "front", "--", "wc -c", text="four").strip() == "4"
+    # The host does not expand it.
+    name, same_name = user.command(
+        "exec", "front", "--", "echo $HOSTNAME && cat /etc/hostname"
+    ).split()
+    assert name == same_name
+
+
+def test_hosts_are_reached_although_no_name_leads_to_them(user):
+    worker = user.command("ssh", "worker-0", "--", "hostname").strip()
+
+    assert (
+        user.command(
+            "ssh", "manager-0", "--", f"getent hosts {worker} || echo unknown"
+        ).strip()
+        == "unknown"
+    )
+
+
+def test_a_private_port_of_a_service_answers_here_until_ctrl_c(user):
+    output = user.follow(f"{plain_user.COMMAND} forward back 18080:8080")
+
+    assert any(
+        line.startswith("Forwarding 127.0.0.1:18080 to port 8080") for line in output
+    )
+    with socket.create_connection(("127.0.0.1", 18080), 10) as connection:
+        connection.sendall(b"GET / HTTP/1.1\r\nHost: back\r\n\r\n")
+        assert connection.recv(64).startswith(b"HTTP/1.1 200 ")
+    output.close()
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(("127.0.0.1", 18080), 10)
+
+
+def test_ssh_and_docker_know_the_environment_in_every_folder(user):
+    user.command("ssh-config")
+    assert user.run("ssh manager-0.azure-swarm-dev hostname").startswith("manager-0-")
+    user.command("context-rm")
+
+    user.command("context")
+
+    listed = user.run(
+        "docker --context azure-swarm-dev service ls --format '{{.Name}}'"
+    )
+    assert sorted(listed.split()) == SERVICES
+    assert user.run("ssh worker-0.azure-swarm-dev hostname").startswith("worker-0-")
+
+    user.command("context-rm")
+    assert user.run("docker context ls --format '{{.Name}}'") == "default\n"
+    assert list(user.home.glob(".ssh/**/key")) == []
+
+
+def test_bash_completes_the_names_of_services(user):
+    names = user.command("names").splitlines()
+
+    assert {name for name in names if name.startswith("SERVICE=")} == {
+        f"SERVICE={name}" for name in SERVICES
+    }
+    assert "_azure_swarm" in user.command("completion", "bash")
+
+
+def test_a_restart_loses_no_request_and_is_no_change(plain):
+    clients = load.Load(PORT, fresh=4, kept=0, pause=0.1, host=plain.address)
+
+    with plain.replacing("plain_front"), clients:
+        plain.run("restart", "front")
+        clients.wait_for_more(20)
+
+    assert clients.tally.failures == []
+    assert plain.changes() == {}
+
+
+def test_the_audit_accepts_the_hosts_and_reports_writable_containers(user):
+    output = user.run(f"{plain_user.COMMAND} audit --json", codes=[1])
+
+    results = {rule["rule"]: rule["result"] for rule in json.loads(output)["rules"]}
+    broken = {
+        rule: result
+        for rule, result in results.items()
+        if rule.startswith(HOST_RULES) and result not in ("pass", "info")
+    }
+    assert broken == {
+        rule: "accepted"
+        for entry in audit.read_accepted("sandbox")
+        for rule in entry.rules
+        if rule.startswith(HOST_RULES)
+    }
+    assert results["5.13"] == "fail"
+
+
+def test_no_file_has_a_plain_secret(plain):
+    key = plain.pulumi("stack", "output", "operatorKey", "--show-secrets").splitlines()[
+        1
+    ]
+    secrets = [key, plain.read_token("registry-push-password")]
+
+    texts = {
+        path: path.read_text(errors="replace")
+        for path in plain.state.rglob("*")
+        if path.is_file()
+    }
+
+    for secret in secrets:
+        assert [path for path, text in texts.items() if secret in text] == []
+
+
 def test_its_tasks_are_replaced_without_a_lost_request(plain):
     before = list_tasks(plain)
 
@@ -208,10 +375,10 @@ def test_one_application_is_released_with_its_stored_env_file(plain):
     assert list_tasks(plain) == others
 
 
-def test_a_person_logs_in_until_they_are_removed(plain, personal_key):
+def test_a_person_logs_in_until_they_are_removed(plain, personal_key, tmp_path):
     export = read_state(plain)
     tasks = list_tasks(plain)
-    before = logins.list_opened(export, plain.state, own_key=personal_key)
+    before = logins.list_opened(export, tmp_path, own_key=personal_key)
 
     plain.clear("operators")
     write_settings(plain, replicas={"back": 3})
@@ -221,22 +388,22 @@ def test_a_person_logs_in_until_they_are_removed(plain, personal_key):
     output = plain.run("up", "--keep-images")
 
     assert before == logins.MACHINES
-    assert logins.list_opened(export, plain.state, own_key=personal_key) == []
+    assert logins.list_opened(export, tmp_path, own_key=personal_key) == []
     # The drafts of this test and of the previous test are not released.
     assert list_tasks(plain) > tasks
     assert (len(plain.tasks("plain_front")), len(plain.tasks("plain_back"))) == (2, 3)
     assert "The edits of examples/plain/compose.yaml wait" in output
 
 
-def test_only_the_new_key_logs_in_after_a_rotation(plain):
+def test_only_the_new_key_logs_in_after_a_rotation(plain, tmp_path):
     old = state.find_access(read_state(plain)).operator_private_key
 
     plain.run("rotate-keys")
 
     export = read_state(plain)
     new = state.find_access(export).operator_private_key
-    assert logins.list_opened(export, plain.state, new) == logins.MACHINES
-    assert logins.list_opened(export, plain.state, old) == []
+    assert logins.list_opened(export, tmp_path, new) == logins.MACHINES
+    assert logins.list_opened(export, tmp_path, old) == []
 
 
 def test_the_schedule_takes_a_backup(plain):
@@ -324,7 +491,8 @@ def hook():
 @pytest.fixture(scope="module")
 def promoted(plain, hook):
     """The stack `test`, with one host and monitoring, after a promotion from `plain`."""
-    env = dataclasses.replace(plain, stack="test")
+    env = copy.copy(plain)
+    env.stack = "test"
     (env.folder / "Pulumi.test.yaml").write_text("config: {}")
     write_settings(
         env,
@@ -334,7 +502,8 @@ def promoted(plain, hook):
         applications=[CHORES],
         monitoring="true",
     )
-    env.shell("azure_swarm/sandbox/images/monitoring/build")
+    build = checkout.ROOT / "azure_swarm/sandbox/images/monitoring/build"
+    subprocess.run([build], check=True)
     env.pulumi("config", "set", "--secret", "notify", hook.url)
     env.edit("examples/chores/version", lambda _: "draft\n")
     try:

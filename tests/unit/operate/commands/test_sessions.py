@@ -1,5 +1,5 @@
 """What the commands for shells and contexts run and refuse.
-tests/e2e/test_everyday.py runs them for real.
+tests/e2e/test_ordinary.py runs them for real.
 """
 
 import json
