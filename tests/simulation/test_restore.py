@@ -100,7 +100,7 @@ def test_new_defaults_restore_the_snapshot_of_an_up_only_by_name(
     assert virtual_time.run(story.restore("")) == 0
     assert story.volumes.read("shop_db")[0] == _ROWS[_TUESDAY]
 
-    (advice,) = re.findall(r"FROM=(before-up[\d-]+)", capsys.readouterr().err)
+    (advice,) = re.findall(r"--from (before-up[\d-]+)", capsys.readouterr().err)
     assert virtual_time.run(story.restore(advice)) == 0
     assert story.volumes.read("shop_db")[0] == _ROWS[_BEFORE_UP]
 

@@ -273,8 +273,8 @@ def test_on_azure_somebody_must_reach_the_hosts(text, tmp_path):
         in refusal
     )
     assert refusal.endswith(
-        "run: pulumi config set --path 'operatorNetworks[0]' \"$(curl -4s "
-        'https://ifconfig.me)/32" -s dev'
+        "run: ./azure-swarm pulumi config set --path 'operatorNetworks[0]' \"$(curl -4s "
+        'https://ifconfig.me)/32" -s dev --cloud azure'
     )
 
 

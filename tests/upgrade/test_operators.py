@@ -10,8 +10,8 @@ from tests.sandbox import pulumi_project
 from tests.upgrade import project, releases
 
 COMMAND = (
-    "pulumi config set --path 'operatorNetworks[0]' \"$(curl -4s "
-    'https://ifconfig.me)/32" -s dev'
+    "./azure-swarm pulumi config set --path 'operatorNetworks[0]' \"$(curl -4s "
+    'https://ifconfig.me)/32" -s dev --cloud azure'
 )
 
 

@@ -169,7 +169,7 @@ def list_targets(provider, monkeypatch):
     monkeypatch.setattr(transfers.Transfer, "upload", lambda _, to: targets.append(to))
 
     def call(line):
-        options = parsing.parse("azure-swarm", "cp", "cp", line.split())
+        options = parsing.parse("azure-swarm", "cp", line.split())
         for shared in ("stack", "cloud", "cluster", "admit"):
             del options[shared]
         cp.run(stack, **options)

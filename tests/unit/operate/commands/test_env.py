@@ -284,7 +284,7 @@ def test_bad_input_changes_nothing_and_shows_no_value(run, stack, arguments, mes
 @pytest.mark.parametrize("value", [["MARKER"], ["--", "MARKER"], ["--value=MARKER"]])
 def test_a_value_among_the_arguments_is_refused_and_not_repeated(value, capsys):
     with pytest.raises(SystemExit, match="2"):
-        parsing.parse("azure-swarm", "env", "env", ["set", "A", *value])
+        parsing.parse("azure-swarm", "env", ["set", "A", *value])
 
     error = capsys.readouterr().err
     assert "standard input" in error

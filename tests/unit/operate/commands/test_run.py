@@ -199,7 +199,7 @@ def test_a_forgotten_job_is_not_in_the_status_and_goes_later(provider, minutes, 
 )
 def test_arguments_stay_as_typed(words, arguments, monkeypatch):
     monkeypatch.setattr(one_off, "run", lambda _stack, *given: given)
-    options = parsing.parse("azure-swarm", "run", "run", words)
+    options = parsing.parse("azure-swarm", "run", words)
     stack = open_stack(test_sessions.make_stack())
 
     given = run.run(stack, options["service"], options["cmd"], options["words"])
