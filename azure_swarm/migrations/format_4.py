@@ -24,7 +24,7 @@ ROLE_NAME = "azure-swarm operator"
 
 _CONFIG = "swarm:index:Config"
 _SERVICE = "swarm:index:Service"
-_ROUTES = "sites_sites"
+_SITES = "azure-swarm:components:Sites"
 # 0.5.0 has stored this after the port of a network with client networks, to stop 0.4.0.
 _AFTER_PORT = " and azure-swarm newer than 0.4.0, which would admit all clients"
 # Options were hashed by position, but these, which 0.5.0 added, by name and only if set.
@@ -63,13 +63,12 @@ def label_backend_ports(resources: Mapping[tuple[str, str], dict[str, Any]]) -> 
 
     `resources` has the outputs of each resource, by type and Pulumi name.
     """
-    for (kind, name), config in resources.items():
-        if kind != _CONFIG or not name.endswith(_ROUTES):
-            continue
+    for name in [name for kind, name in resources if kind == _SITES]:
+        config = resources.get((_CONFIG, f"{name}_sites"), {})
         routes = base64.b64decode(config.get("data", "")).decode()
         for service, ports in routing.index_ports(routes).items():
             outputs = resources.get(
-                (_SERVICE, name.removesuffix(_ROUTES) + service), {}
+                (_SERVICE, name.removesuffix("sites") + service), {}
             )
             spec = Service(outputs.get("spec", {}))
             if spec.is_readable and not spec.backend_ports:

@@ -1,9 +1,11 @@
 """What 0.3.0 to 0.5.0 have stored, in today's shapes. tests/upgrade opens their whole states."""
 
+import base64
 import json
 
 import pytest
 
+from azure_swarm import migrations
 from azure_swarm.migrations import format_4
 from azure_swarm.releases import record, storage
 
@@ -18,3 +20,10 @@ def test_a_failed_service_of_0_3_0_may_have_run_newer_code(stored_format, expect
     opened = storage.decode(format_4.upgrade_record(outputs))
 
     assert opened.tried_newer == expected
+
+
+def test_a_config_whose_name_resembles_that_of_the_routes_is_not_parsed():
+    outputs = {"data": base64.b64encode(b"server {}").decode()}
+    stored = {"::websites_sites": {"type": "swarm:index:Config", "outputs": outputs}}
+
+    assert migrations.upgrade_state(stored) == stored
