@@ -276,7 +276,6 @@ def test_settings_for_the_next_release_cause_no_complaint(fast_lab):
     assert "has no effect" not in ada.must(UP).text
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(("published", "code"), [("8080:80", 1), ("80:80", 0)])
 def test_a_port_closes_only_if_main_has_not_moved_it(fast_lab, published, code):
     ada = ahead.start(fast_lab, {"web": KEYED | {"ports": ["80:80"]}}, publicPorts=[80])
@@ -562,9 +561,7 @@ def test_without_stored_files_git_shows_the_edits(fast_lab, monkeypatch):
     ada.must(UP)
     ada.git("restore", ".")
 
-    assert "because an older azure-swarm has deployed them" in ahead.unwrap(
-        refused.text
-    )
+    assert "because their last update did not record them" in ahead.unwrap(refused.text)
     assert WAITING in ada.must(UP).text
     assert ahead.list_tasks(fast_lab) == tasks
 

@@ -68,11 +68,12 @@ def test_a_lost_value_is_refused_despite_a_default_until_it_is_meant(
     assert read_variables(fast_lab) == [f"URL=pg://db{path}"]
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("section", "source"),
     [
-        ("configs", {"content": "host = ${HOST}\n"}),
+        pytest.param(
+            "configs", {"content": "host = ${HOST}\n"}, marks=pytest.mark.long
+        ),
         ("secrets", {"environment": "HOST"}),
     ],
 )

@@ -181,7 +181,7 @@ class ApplicationFiles:
         if edited is None:
             self._warn_of_unknown()
         else:
-            self._report_edits(origin, edited, "an older azure-swarm has deployed them")
+            self._report_edits(origin, edited, "their last update did not record them")
 
     def _report_edits(
         self, origin: origins.Origin, edited: Sequence[str], cause: str
