@@ -8,6 +8,7 @@ import dataclasses
 import json
 import os
 import pathlib
+import shlex
 
 SCRIPT = "azure-swarm"
 VARIABLE = "AZURE_SWARM_HINTS"
@@ -20,7 +21,14 @@ IS_CHECKOUT = pathlib.Path(__file__).with_name("components").is_symlink()
 
 def _get_program() -> str:
     """Return the command's name under plain Pulumi. A clone does not have it on PATH."""
-    return os.environ.get(PROGRAM) or (f"./{SCRIPT}" if IS_CHECKOUT else SCRIPT)
+    if program := os.environ.get(PROGRAM):
+        return program
+    if not IS_CHECKOUT:
+        return SCRIPT
+    if os.path.isfile(SCRIPT):
+        return f"./{SCRIPT}"
+    # A program in another language uses the clone from its own folder.
+    return shlex.quote(str(pathlib.Path(__file__).parents[1] / SCRIPT))
 
 
 @dataclasses.dataclass(frozen=True)

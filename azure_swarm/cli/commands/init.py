@@ -82,7 +82,7 @@ def _list_costs(report: project.Report) -> Iterator[str]:
         )
         yield (
             "To choose it, delete the generated Pulumi.prod.yaml and test_stacks.py, and run "
-            "'azure-swarm init --prod small'."
+            f"'{hints.current().program} init --prod small'."
         )
 
 

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 
 import yaml
 
-from azure_swarm import operate
+from azure_swarm import hints, operate
 from azure_swarm.operate import programs, projects, terminal
 from azure_swarm.operate.programs import gh
 from azure_swarm.operate.stack import passphrase
@@ -56,7 +56,7 @@ def _read_branch(folder: pathlib.Path) -> str:
                 return str(variables["MAIN_BRANCH"])
     raise operate.ToolError(
         f"{WORKFLOW} is missing, invalid, or from an older version. Delete it if it "
-        "exists, and run 'azure-swarm init --ci github' first."
+        f"exists, and run '{hints.current().program} init --ci github' first."
     )
 
 

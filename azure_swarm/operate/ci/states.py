@@ -5,7 +5,7 @@ import re
 import secrets
 from typing import Any
 
-from azure_swarm import operate, user_files
+from azure_swarm import hints, operate, user_files
 from azure_swarm.operate import process_variables, projects, settings_files, terminal
 from azure_swarm.operate.ci import access
 from azure_swarm.operate.programs import az
@@ -47,10 +47,11 @@ def require_usable(project: projects.Project, exports: dict[str, Any]) -> None:
         file = project.find_settings_file(stack)
         text = user_files.decode(file.read_bytes(), "replace")
         if _OTHER_PROVIDER.search(text):
+            commands = hints.Hints(stack, "azure", hints.current().program)
+            command = commands.pulumi("stack change-secrets-provider passphrase")
             raise operate.ToolError(
-                f"{file.name}: secretsprovider must be passphrase for the workflow. Run "
-                f"'azure-swarm pulumi stack change-secrets-provider passphrase -s {stack} "
-                "--cloud azure'."
+                f"{file.name}: secretsprovider must be passphrase for the workflow. "
+                f"Run '{command}'."
             )
         was_created = stack not in exports and _SALT.search(text)
         is_empty = not state.count_deployed(exports.get(stack))

@@ -2,6 +2,7 @@
 
 import os
 import re
+import shlex
 import subprocess
 
 import pytest
@@ -110,3 +111,11 @@ def test_plain_pulumi_in_the_sandbox_is_not_taken_for_a_command_on_dev(laptop):
     advice = laptop.run(f'./azure-swarm sandbox python -c "{program}"')
 
     assert advice == "pulumi config\n"
+
+
+def test_a_program_in_another_folder_names_the_command_of_the_clone(laptop):
+    clone = shlex.quote(str(laptop.clone))
+    python = f"PYTHONPATH={clone} {clone}/.venv/bin/python -c {shlex.quote(_PROGRAM)}"
+    advice = laptop.run(python, "docs")
+
+    assert "config set workers 4" in laptop.follow(advice, "docs")

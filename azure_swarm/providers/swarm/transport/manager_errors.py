@@ -56,7 +56,7 @@ def make_quorum_lost(
         "Tasks keep running, but nothing can be changed. Bring another manager back. "
         f"If the other managers are permanently lost, run '{command}' on {survivor}, "
         f"then run '{hints.current().recreate}'. With autolock, Docker refuses that command, "
-        "and 'azure-swarm doctor' prints the alternative."
+        f"and '{hints.current().make('doctor')}' prints the alternative."
     )
 
 

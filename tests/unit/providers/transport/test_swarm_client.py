@@ -124,7 +124,7 @@ LOST = (
     "--force-new-cluster --advertise-addr 10.0.0.12 > /dev/null' on manager-2, "
     "then run './azure-swarm refresh && ./azure-swarm up --keep-images'. "
     "With autolock, Docker refuses that command, "
-    "and 'azure-swarm doctor' prints the alternative."
+    "and './azure-swarm doctor' prints the alternative."
 )
 
 
