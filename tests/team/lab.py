@@ -117,6 +117,8 @@ class Lab(contextlib.ExitStack):
         self.variables = self._home.make_environment(variables)
         """The environment variables on every machine."""
         self.variables["ARM_SUBSCRIPTION_ID"] = home.SUBSCRIPTION
+        # The team has installed the command, although the lab runs it from a checkout.
+        self.variables["AZURE_SWARM_PROGRAM"] = "azure-swarm"
 
     def __enter__(self):
         super().__enter__()
