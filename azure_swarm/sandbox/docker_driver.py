@@ -453,8 +453,9 @@ class DockerDriver(Driver):
         if self._applied.get(boot) == digest:
             return
 
-        permission = format_1.render_device_permission(container, disks.DEVICES)
-        if permission and disks.ATTACH in script:
+        if disks.ATTACH in script and (
+            permission := format_1.render_device_permission(container, disks.DEVICES)
+        ):
             groups = {format_1.CGROUPS: format_1.CGROUPS}
             await sweep.run(self._home, self._engine, permission, groups)
         await self._engine.execute(container["Name"].removeprefix("/"), script)

@@ -19,8 +19,7 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm import user_files
-lazy from azure_swarm import hints, plugins
+lazy from azure_swarm import hints, plugins, user_files
 
 _FOLDER = pathlib.Path(__file__).resolve().parent
 SCRIPTS = {
