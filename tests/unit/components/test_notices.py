@@ -6,7 +6,7 @@ import shlex
 
 import pytest
 
-from azure_swarm import compose, testing
+from azure_swarm import compose, hints, testing
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm import compose_stack, notices
 from azure_swarm.compose import __main__ as command_line
@@ -44,7 +44,11 @@ def deploy(tmp_path, caplog):
     return deploy
 
 
-def test_harmless_notices_share_one_line_and_warnings_have_their_own(deploy):
+def test_harmless_notices_share_one_line_and_warnings_have_their_own(
+    deploy, monkeypatch
+):
+    monkeypatch.setenv(hints.PROGRAM, "azure-swarm")
+
     messages = deploy("expose: [80], attach: false, privileged: true")
 
     assert messages["INFO"] == [

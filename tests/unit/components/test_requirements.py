@@ -4,6 +4,7 @@ import pytest
 
 from azure_swarm.components import options
 from azure_swarm.components.swarm.scopes import requirements
+from azure_swarm.migrations import format_4
 
 
 def make_hash(group):
@@ -18,10 +19,10 @@ def make_hash(group):
     ],
 )
 def test_an_upgrade_from_0_4_0_is_no_change_of_the_settings(group, recorded):
-    assert make_hash(group) == recorded
+    assert format_4.has_setting(recorded, group)
 
 
-def test_each_newer_option_is_a_change():
+def test_each_option_is_a_change():
     groups = [
         options.NetworkOptions(),
         options.NetworkOptions(resource_group="shop"),

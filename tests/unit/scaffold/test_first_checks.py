@@ -93,7 +93,7 @@ def test_ignored_files_of_a_read_only_mount_are_listed_as_missing(repo, monkeypa
     report = init(repo, monkeypatch, {"web": web}, "swedencentral")
 
     key, page = report.missing
-    assert key.endswith("""'secrets["app_a-key"]' -s prod < tls/a.key""")
+    assert key.endswith("""'secrets["app_a-key"]' -s prod --cloud azure < tls/a.key""")
     assert page.startswith("git ignores dist/a.html")
     assert report.adaptations == [
         "web: Secrets replace the files that git ignores: tls/a.key."

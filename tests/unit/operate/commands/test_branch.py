@@ -125,7 +125,7 @@ def test_down_without_a_terminal_still_works_in_older_projects(provider, monkeyp
 def test_down_without_a_terminal_needs_consent_in_new_projects(provider, monkeypatch):
     stack = open_on_azure(provider, monkeypatch, 2)
 
-    with pytest.raises(operate.ToolError, match="PULUMI_SKIP_CONFIRMATIONS=true"):
+    with pytest.raises(operate.ToolError, match="in a terminal, or with --yes"):
         run(stack, "down", "pr-1")
     assert "pr-1" in list_owners(stack)
 
