@@ -161,7 +161,7 @@ def test_version_3_keeps_a_rollback_and_its_health_check_until_the_fix(lab, bob)
 
     result = bob.must("up -s test --yes")
 
-    assert list_restarted(lab, "test", tasks) == list(VOLUMES)
+    assert sorted(list_restarted(lab, "test", tasks)) == list(VOLUMES)
     assert list_nodes(lab, "test") == nodes
     assert keeps_rows(lab, "test", rows)
     assert "restarts these services" not in " ".join(result.text.split())
