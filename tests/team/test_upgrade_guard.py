@@ -9,16 +9,17 @@ from tests.team import released_version
 from tests.upgrade import team
 
 ADVICE = f"Install azure-swarm {azure_swarm.__version__} or later"
-# Their `down` and `rotate-keys` do not check the format, as the changelog says.
+# Their `down` and `rotate-keys` do not check the format, and `refresh` first refreshes the state.
 LINES = (
     "up -s test --yes",
     "pulumi up -s test --yes --skip-preview",
     "rollback 1 -s test --yes",
     "promote --from test -s prod --yes",
 )
+# Without a preview, the program of 0.3.0 updates the network and the hosts before it refuses.
+PREVIEWED_LINES = tuple(line.removesuffix(" --skip-preview") for line in LINES)
 MORE_LINES = (
     "preview -s test",
-    "refresh -s test --yes",
     "restart web -s test --yes",
     "restore db.data -s test --yes",
 )
@@ -48,7 +49,7 @@ def observe(lab, ada):
         pytest.param("b4495a7", LINES, id="0.5.0"),
         pytest.param("b4495a7", MORE_LINES, id="0.5.0 more", marks=pytest.mark.long),
         pytest.param("edb76f0", LINES, id="0.4.0", marks=pytest.mark.long),
-        pytest.param("b2562df", LINES, id="0.3.0", marks=pytest.mark.long),
+        pytest.param("b2562df", PREVIEWED_LINES, id="0.3.0", marks=pytest.mark.long),
     ],
 )
 def test_an_earlier_release_refuses_and_changes_nothing(
@@ -58,6 +59,7 @@ def test_an_earlier_release_refuses_and_changes_nothing(
     # All three releases accept version 2 of the defaults.
     ada = team.restore("b4495a7/team-defaults-2", lab)
     ada.must("up -s test --yes")
+    ada.must("backup -s test --yes")
     ada.code("v5")
     ada.commit()
     before = observe(lab, ada)

@@ -53,7 +53,11 @@ async def load(machines: memory_swarm.Machines, data: Mapping[str, Any]) -> None
     for name, host in data["hosts"].items():
         machine = machines.boot(name)
         machine.address = host["Address"]
-        machine.containers = dict(host["Containers"])
+        # The double of the first two releases has recorded no state, which Docker always has.
+        machine.containers = {
+            key: {"State": {"Running": True}} | container
+            for key, container in host["Containers"].items()
+        }
     swarm = memory_swarm.Swarm(machines)
     machines.swarms.append(swarm)
     known = data["swarm"]
