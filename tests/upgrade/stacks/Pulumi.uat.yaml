@@ -1,4 +1,4 @@
-# An environment that runs the images of another one, as `make promote` sets it up.
+# An environment that runs the images of another one, as `promote` sets it up.
 config:
   azure-swarm:addressSpace: 10.85.0.0/16
   azure-swarm:imagesFrom: test
