@@ -1,7 +1,6 @@
 # Three managers and three workers over three zones. What holds data is protected: the resource group, the registry
 # and the disk with the volumes.
 config:
-  azure-swarm:defaultsVersion: "3"
   azure-swarm:addressSpace: 10.82.0.0/16
   azure-swarm:managers: "3"
   azure-swarm:workers: "3"

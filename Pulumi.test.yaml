@@ -1,6 +1,5 @@
 # The shape of dev on sizes with steady processors, for load tests. Its network is its own: environments may be peered.
 config:
-  azure-swarm:defaultsVersion: "3"
   azure-swarm:addressSpace: 10.81.0.0/16
   azure-swarm:managers: "1"
   azure-swarm:workers: "2"

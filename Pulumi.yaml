@@ -63,8 +63,7 @@ config:
     type: string
     description: >-
       The Azure region of all resources. It cannot change later. By default, a deployed stack keeps its region, and a
-      new stack with `defaultsVersion` 3 uses azure-native:location. Otherwise it is westeurope, which does not accept
-      new customers.
+      new stack uses azure-native:location. Without that, it is westeurope, which does not accept new customers.
     default: ""
   addressSpace:
     type: string
@@ -214,12 +213,10 @@ config:
   defaultsVersion:
     type: integer
     description: >-
-      The version of the default behaviour. New projects use 3. With 2, a failed update restores the previous version of
-      the service, image tags keep their digests, `variables` override the entries of each `env_file`, the project
-      records its state backend, and a deployment to Azure refuses values from untracked files. `restore`, `doctor` and
-      `branch down` are stricter too. With 3, web services also roll out faster, and a worker that crashes after its
-      start fails the release (docs/upgrade.md).
-    default: 1
+      The consent to the restarts of one upgrade; default 0, which is no consent. If an earlier release deployed the
+      stack with 1, 2 or without this value, updates wait until it is 3 (CHANGELOG.md). It has no other effect, and 1
+      and 2 are refused.
+    default: 0
   maxUnavailable:
     type: integer
     description: >-
@@ -232,9 +229,7 @@ config:
       When image tags are resolved to digests, as in `docker stack deploy`. `always` resolves tags at every `up`.
       `changed` resolves a tag when the image in the compose file changes, and with `up --pull`. With `never`, each node
       pulls the image that the tag points to at that moment, and tasks are placed regardless of the image's platforms.
-      `auto` means `always` with `defaultsVersion` 1, and `changed` with later versions. Checking an unchanged tag does
-      not count as a pull if your machine can reach the registry. With `defaultsVersion` 1, copies of `mirroredImages`
-      always follow their tag.
+      `auto` means `changed`. Checking an unchanged tag does not count as a pull if your machine can reach the registry.
     default: "auto"
   allowDataLoss:
     type: array
@@ -285,9 +280,9 @@ config:
   variables:
     type: object
     description: >-
-      The values of variables in the compose files, such as DOMAIN. They override the values in a `.env` file and, from
-      `defaultsVersion` 2, the values in an `env_file`. Previews never show a secret value, such as a value set with
-      `pulumi config set --secret --path variables.DB_PASSWORD`. A program may also pass Pulumi outputs as values.
+      The values of variables in the compose files, such as DOMAIN. They override the values in a `.env` file and in an
+      `env_file`. Previews never show a secret value, such as a value set with `pulumi config set --secret --path
+      variables.DB_PASSWORD`. A program may also pass Pulumi outputs as values.
     default: {}
   envFiles:
     type: object
@@ -488,8 +483,8 @@ config:
     default: "3.7.20"
   accessLogs:
     description: >-
-      Whether the proxies log each request, and count the requests for `monitoring`. By default, they do from
-      `defaultsVersion` 3 on. The log contains the clients' IP addresses (docs/logs.md). A change restarts the proxies.
+      Whether the proxies log each request, and count the requests for `monitoring`. By default, they do. The log
+      contains the clients' IP addresses (docs/logs.md). A change restarts the proxies.
     default: "auto"
   backups:
     type: object
@@ -503,8 +498,8 @@ config:
     description: >-
       The e-mail addresses and webhook URLs that receive alerts, with spaces between them. A URL may have the prefix
       `slack:`, `teams:` or `discord:`. A chat receives the alerts of `monitoring`. An e-mail address receives Azure's
-      alerts about backups and, from `defaultsVersion` 2, outages. A plain webhook receives both (docs/monitoring.md).
-      Encrypt the value with `pulumi config set --secret`.
+      alerts about backups and outages. A plain webhook receives both (docs/monitoring.md). Encrypt the value with
+      `pulumi config set --secret`.
     default: ""
   secretExpiry:
     type: string

@@ -9,7 +9,7 @@ from typing import Annotated, Any, NotRequired
 
 import pulumi
 
-from azure_swarm import compose, defaults, failures, sites, transformations
+from azure_swarm import compose, failures, sites, transformations
 from azure_swarm.arm import images
 from azure_swarm.boot import automation
 from azure_swarm.components import (
@@ -17,6 +17,7 @@ from azure_swarm.components import (
     last_update,
     options,
     part_options,
+    upgrade_consent,
     validators,
 )
 from azure_swarm.components.azure import lock, resources
@@ -76,8 +77,8 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
     ]
     """The values of variables in the compose files, such as DOMAIN; default none.
 
-    They override the values in a `.env` file and, from `defaults_version` 2, the values in an
-    `env_file`. Previews never show a secret value, such as a value set with
+    They override the values in a `.env` file and in an `env_file`. Previews never show a secret
+    value, such as a value set with
     `pulumi config set --secret --path variables.DB_PASSWORD`. A program may also pass Pulumi
     outputs as values.
     """
@@ -257,9 +258,6 @@ class Cluster(pulumi.ComponentResource):
             private_registry.RegistryOptions(),
         )
         self._has_blobs = "registry" not in args and self._registry_options.has_host
-        self._defaults = defaults.Defaults(
-            args.get("defaults_version", defaults.OLDEST)
-        )
         configured = [
             dataclasses.replace(host, name=f"{self._prefix}{host.name}")
             for host in args.get("hosts") or plans.make_plan()
@@ -267,6 +265,7 @@ class Cluster(pulumi.ComponentResource):
         self._plan = failover.follow(self._disk_name, configured)
 
         # Validate as much as possible before the first resource is declared.
+        upgrade_consent.require(args.get("defaults_version", 0))
         self._check_engine(name)
         volume_disk.refuse_empty_replacement(
             self._disk_name,
@@ -441,7 +440,6 @@ class Cluster(pulumi.ComponentResource):
             ),
             site_options=self._site_options,
             disk_name=self._disk_name,
-            defaults_version=self._defaults.version,
             registries=image_volumes.Access(
                 args.get("registry_accounts", {}),
                 args.get("registry_authorities", {}),
@@ -519,7 +517,6 @@ class Cluster(pulumi.ComponentResource):
             "open_udp_ports": udp_ports,
             "held_udp_ports": self._forwarding.held_udp_ports,
             "inside_ports": inside_ports,
-            "defaults_version": self._defaults.version,
             "protect": self._protect,
         }
         if conflicts:
@@ -568,7 +565,7 @@ class Cluster(pulumi.ComponentResource):
                 "zone": host.zone,
                 "protect": self._protect and holds_data,
                 "automation": self._automation,
-                "compress_user_data": self._defaults.compresses_user_data,
+                "compress_user_data": True,
                 "has_same_settings": self._has_same_hosts,
             }
             if self.ingress is not None:

@@ -50,7 +50,8 @@ class Host:
 
 
 @program_runs.once
-def _read_by_urn() -> Mapping[str, State]:
+def read_by_urn() -> Mapping[str, State]:
+    """Return the `type` and the `outputs` of each resource before this run, by URN."""
     return migrations.upgrade_state(previous_state.read_by_urn())
 
 
@@ -60,14 +61,14 @@ def read_resources() -> list[tuple[str, State]]:
 
     In unit tests, the list is empty.
     """
-    return [(state["type"], state["outputs"]) for state in _read_by_urn().values()]
+    return [(state["type"], state["outputs"]) for state in read_by_urn().values()]
 
 
 @program_runs.once
 def _index_by_resource() -> dict[tuple[str, str], State]:
     return {
         (state["type"], urn.rpartition("::")[2]): state["outputs"]
-        for urn, state in _read_by_urn().items()
+        for urn, state in read_by_urn().items()
     }
 
 

@@ -15,8 +15,8 @@ from typing import Annotated
 
 import pulumi
 
-from azure_swarm import defaults, wording
-from azure_swarm.arm import images, sizes
+from azure_swarm import wording
+from azure_swarm.arm import images, regions, sizes
 from azure_swarm.boot import host_config as configs
 from azure_swarm.boot import host_config_file, ssh_keys
 from azure_swarm.components import inputs, validators
@@ -61,11 +61,11 @@ class NetworkOptions(inputs.Options):
 
     location: Annotated[
         str, validators.optional(validators.location), inputs.StackDefault("")
-    ] = UnnamedRegion(defaults.REGION)
+    ] = UnnamedRegion(regions.DEFAULT)
     """The Azure region of all resources. It cannot change later.
 
-    By default, a deployed stack keeps its region, and a new stack with `defaults_version` 3 uses
-    azure-native:location. Otherwise it is westeurope, which does not accept new customers.
+    By default, a deployed stack keeps its region, and a new stack uses azure-native:location.
+    Without that, it is westeurope, which does not accept new customers.
     """
     address_space: Annotated[str, validators.address_space] = "10.80.0.0/16"
     """The IPv4 address space of the virtual network, in CIDR notation.

@@ -25,7 +25,7 @@ def create_extras(settings: Settings, deployed: cluster.Cluster) -> None:
     if settings.backups.backups:
         _create_backups(settings.backups, deployed)
 
-    if settings.has_outage_alerts:
+    if settings.backups.notify:
         _create_outage_alerts(settings, deployed)
 
     if settings.budget.monthly_budget:
@@ -122,25 +122,21 @@ def _make_vault_id(schedule: sdk.BackupSchedule) -> pulumi.Output[str]:
 
 
 def _create_outage_alerts(settings: Settings, deployed: cluster.Cluster) -> None:
-    """Create Azure Monitor alerts for `availability_urls`.
-
-    From `defaultsVersion` 2, also create alerts for the hosts and the load balancer.
-    """
+    """Create Azure Monitor alerts for the hosts, the load balancer and `availability_urls`."""
+    hosts = deployed.hosts.values()
     args: outages.OutageAlertsArgs = {
         "network": deployed.network,
         "backup_options": settings.backups,
         "outage_options": settings.outages,
+        "hosts": {host.host_name: host.resource_id for host in hosts},
+        # `sleep` refuses a protected stack, so a stopped VM is an outage there.
+        "always_on": settings.cluster["protect"],
         # An older operator's role may not create alerts. That must not block any service.
         "after": list(deployed.applications.values()),
     }
-    if settings.defaults.alerts_on_outages:
-        hosts = deployed.hosts.values()
-        args["hosts"] = {host.host_name: host.resource_id for host in hosts}
-        # `sleep` refuses a protected stack, so a stopped VM is an outage there.
-        args["always_on"] = settings.cluster["protect"]
-        if deployed.ingress is not None:
-            args["balancer_id"] = deployed.ingress.balancer_id
-            args["ports"] = deployed.ingress.ports
+    if deployed.ingress is not None:
+        args["balancer_id"] = deployed.ingress.balancer_id
+        args["ports"] = deployed.ingress.ports
     outages.OutageAlerts("outage-alert", args)
 
 

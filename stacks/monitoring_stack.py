@@ -7,12 +7,11 @@ import shutil
 import pulumi
 import yaml
 
-from azure_swarm import defaults, user_files
-from azure_swarm.boot import container_logs
+from azure_swarm import user_files
 from azure_swarm.components import cluster, last_update
 from azure_swarm.components.registry import build_context
 from azure_swarm.components.swarm import compose_stack
-from azure_swarm.engine_api import automation
+from azure_swarm.engine_api import automation, journal
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.stacks import notifications
 from azure_swarm.stacks.settings import MONITORING, Settings
@@ -26,8 +25,8 @@ _REVISED_ADVICE = "run 'azure-swarm doctor' to see how to enlarge the disk"
 
 def create(settings: Settings, deployed: cluster.Cluster) -> compose_stack.ComposeStack:
     """Declare the `monitoring` application, and warn if new rules restart it."""
-    model = _read_monitoring(deployed, settings.defaults).model
-    _explain_new_rules(deployed, settings.defaults)
+    model = _read_monitoring(deployed, settings.cluster["defaults_version"]).model
+    _explain_new_rules(deployed)
     args: compose_stack.ComposeStackArgs = {
         "cluster": deployed.swarm,
         "model": model,
@@ -39,23 +38,18 @@ def create(settings: Settings, deployed: cluster.Cluster) -> compose_stack.Compo
     return compose_stack.ComposeStack(MONITORING, args)
 
 
-def _explain_new_rules(deployed: cluster.Cluster, rules: defaults.Defaults) -> None:
-    """Warn if the running Prometheus restarts for the rules for requests, or for revised advice."""
+def _explain_new_rules(deployed: cluster.Cluster) -> None:
+    """Warn if the running Prometheus restarts for the rules for requests."""
     if not last_update.list_specs(_PROMETHEUS):
         return
     config = last_update.find(sdk.Config.token, f"{MONITORING}_alerts")
     groups = yaml.safe_load(base64.b64decode(config.get("data", ""))) or {"groups": []}
     had_rules = any(group["name"] == "requests" for group in groups["groups"])
-    has_rules = container_logs.has_request_log(deployed.specs)
+    has_rules = journal.has_request_log(deployed.specs)
     if has_rules != had_rules:
         pulumi.warn(
             f"Prometheus {'gets' if has_rules else 'loses'} the rules for the requests to the "
             "sites. It restarts once, and loses its history."
-        )
-    elif rules.revises_alerts and (not config or _RELEASING_ADVICE in str(groups)):
-        pulumi.warn(
-            "With defaultsVersion 3, the alert DataDiskFull advises no command that releases "
-            "code. Prometheus restarts once for that, and loses its history."
         )
 
 
@@ -79,7 +73,7 @@ def _gather_monitoring() -> pathlib.Path:
 
 
 def _read_monitoring(
-    deployed: cluster.Cluster, rules: defaults.Defaults
+    deployed: cluster.Cluster, consent: int
 ) -> compose_stack.ComposeFiles:
     """Read the monitoring compose files, with the rules that are not in the image."""
     folder = _gather_monitoring()
@@ -87,10 +81,8 @@ def _read_monitoring(
     added = []
     if any(map(automation.awaits_schedule, deployed.specs)):
         added.append("job-alerts.yml")
-    if container_logs.has_request_log(deployed.specs):
+    if journal.has_request_log(deployed.specs):
         added.append("request-alerts.yml")
-    if not (added or rules.revises_alerts):
-        return compose_stack.read_compose_files(MONITORING, files)
 
     def find(name: str) -> pathlib.Path:
         # A project's own `stacks/monitoring` may be older than this file.
@@ -99,9 +91,10 @@ def _read_monitoring(
     groups = []
     for name in ("alerts.yml", *added):
         text = user_files.decode(find(name).read_bytes())
-        if rules.revises_alerts:
-            text = text.replace(_RELEASING_ADVICE, _REVISED_ADVICE)
+        text = text.replace(_RELEASING_ADVICE, _REVISED_ADVICE)
         groups += yaml.safe_load(text)["groups"]
     files.append(str(find("jobs.yaml")))
     variables = {"ALERTS": yaml.safe_dump({"groups": groups})}
-    return compose_stack.read_compose_files(MONITORING, files, variables)
+    return compose_stack.read_compose_files(
+        MONITORING, files, variables, defaults_version=consent
+    )

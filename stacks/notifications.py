@@ -39,9 +39,7 @@ def make_alertmanager_config(settings: Settings) -> str:
     """
     if settings.stack.alertmanager_config or not settings.backups.has_webhook:
         return str(settings.stack.alertmanager_config)
-    route: dict[str, Any] = {"receiver": "notify", "group_by": ["alertname"]}
-    if settings.defaults.alerts_on_outages:
-        route |= _TIMING
+    route = {"receiver": "notify", "group_by": ["alertname"], **_TIMING}
 
     receiver: dict[str, Any] = {"name": "notify"}
     for recipient in recipients.read(settings.backups.notify):
@@ -99,12 +97,9 @@ def report_gaps(settings: Settings) -> None:
         for warning in _list_gaps(settings):
             pulumi.warn(warning)
     elif settings.cluster["protect"]:
-        version = (
-            "" if settings.defaults.alerts_on_outages else " Set defaultsVersion to 2."
-        )
         pulumi.warn(
             f"Stack {pulumi.get_stack()} is protected, but nobody is alerted about an outage. "
-            f"{recipients.advise(commands)}{version}"
+            f"{recipients.advise(commands)}"
         )
     elif settings.hosts.monitoring and not has_own_config:
         notes.report_once(
@@ -117,10 +112,9 @@ def _list_gaps(settings: Settings) -> Iterator[str]:
     commands = stack_hints.make()
     listed = recipients.read(settings.backups.notify)
     chats = [recipient for recipient in listed if recipient.is_chat]
-    has_azure_alerts = settings.backups.backups or settings.has_outage_alerts
     has_own_config = bool(settings.stack.alertmanager_config)
 
-    if has_azure_alerts and chats == listed:
+    if chats == listed:
         yield recipients.explain_azure_gap(commands)
     if settings.hosts.monitoring:
         if has_own_config and chats:
@@ -130,8 +124,6 @@ def _list_gaps(settings: Settings) -> Iterator[str]:
     elif chats:
         advice = recipients.advise_monitoring(commands)
         yield f"A chat in notify receives nothing while monitoring is off. {advice}"
-    elif not has_azure_alerts:
-        yield "notify has no effect without backups or monitoring."
 
     if any(recipient.may_be_teams for recipient in listed):
         yield (

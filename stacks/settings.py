@@ -15,7 +15,7 @@ from typing import Annotated, Any, NotRequired
 import pulumi
 import yaml
 
-from azure_swarm import defaults, pulumi_files
+from azure_swarm import pulumi_files
 from azure_swarm.components import cluster_settings, inputs, validators
 from azure_swarm.components.azure import backups, budget, key_vault, logs, outages
 from azure_swarm.components.network import region
@@ -110,17 +110,6 @@ class Settings(cluster_settings.ClusterSettings):
     logs: logs.LogOptions
     outages: outages.OutageOptions
 
-    @property
-    def defaults(self) -> defaults.Defaults:
-        """The default behaviour that `defaults_version` selects."""
-        return defaults.Defaults(self.cluster["defaults_version"])
-
-    @property
-    def has_outage_alerts(self) -> bool:
-        """True if Azure Monitor watches the hosts, the load balancer or URLs."""
-        is_wanted = self.defaults.alerts_on_outages or self.outages.availability_urls
-        return bool(self.backups.notify and is_wanted)
-
     def list_warnings(self) -> Iterator[str]:
         """List warnings about risky host placement and about settings that have no effect."""
         yield from super().list_warnings()
@@ -202,8 +191,7 @@ def read(
         raise SettingError(found)
 
     # A program declares its own resources in this region before the network exists.
-    version = defaults.Defaults(groups["cluster"]["defaults_version"])
-    groups["network"] = region.fill_in("net", groups["network"], version)
+    groups["network"] = region.fill_in("net", groups["network"])
     try:
         return Settings(**groups)
     except inputs.InputError as error:

@@ -6,15 +6,10 @@ part of the user-data: `upkeep.py` installs them on new and running hosts alike.
 until a service logs to it.
 """
 
-from collections.abc import Iterable
+from azure_swarm.engine_api import journal
 
-from azure_swarm.engine_api import ApiObject, Service
-
-CONTAINERS = "containers"
-REQUESTS = "requests"
-"""The namespace of the built-in proxies, while they log each request."""
 # journald may exceed its cap by a few MB, and a flood of requests must stay below 1 GB.
-_CAPS = {CONTAINERS: "1G", REQUESTS: "900M"}
+_CAPS = {journal.CONTAINERS: "1G", journal.REQUESTS: "900M"}
 NAMESPACES = tuple(_CAPS)
 
 # journald deletes whole files by the age of their first entry, so a week needs eight days.
@@ -72,19 +67,3 @@ def list_files() -> dict[str, str]:
         "/etc/systemd/system/swarm-expire-logs@.service": _EXPIRY,
         "/etc/systemd/system/swarm-expire-logs@.timer": _TIMER,
     }
-
-
-def get_socket(namespace: str) -> str:
-    """Return a namespace's syslog socket. Docker's journald driver cannot write to a namespace."""
-    return f"/run/systemd/journal.{namespace}/dev-log"
-
-
-def make_driver_options(namespace: str) -> dict[str, str]:
-    """Return the options of Docker's syslog driver. `logs` finds a task's entries by the tag."""
-    return {"syslog-address": f"unixgram://{get_socket(namespace)}", "tag": "{{.Name}}"}
-
-
-def has_request_log(specs: Iterable[ApiObject]) -> bool:
-    """True if one of these ServiceSpecs logs to the namespace of requests."""
-    wanted = make_driver_options(REQUESTS).items()
-    return any(wanted <= Service(spec).log_options.items() for spec in specs)

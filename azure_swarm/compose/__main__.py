@@ -13,7 +13,6 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import defaults
 from azure_swarm.compose import (
     conversion,
     documents,
@@ -224,7 +223,7 @@ def _convert_project(
     notices: list[model.Notice],
 ) -> conversion.StackSpec:
     """Check a loaded project against the options, and convert it."""
-    if options.variables and project.options.rules.overrides_env_files:
+    if options.variables:
         env_files.override(project, _read_setting(options.variables, "variables"))
     for notice in notices:
         project.add(notice)
@@ -251,11 +250,7 @@ def _make_options(
     given = {} if options.as_deployed else dict(os.environ)
     secrets = {}
     stored = env_sources.StoredFiles()
-    # Without a stack, the specs are those of Docker, and the check is that of a new project.
-    is_check = options.run is _check
-    rules = defaults.Defaults(defaults.LATEST if is_check else defaults.OLDEST)
     if options.variables:
-        rules = _read_defaults(options.variables)
         given |= _read_setting(options.variables, "variables")
         secrets = _read_setting(options.variables, "secrets")
         paths = _read_setting(options.variables, env_sources.SETTING)
@@ -273,7 +268,6 @@ def _make_options(
         profiles=frozenset(options.profile),
         secrets=secrets,
         stored=stored,
-        rules=rules,
     )
     return loading, notices
 
@@ -300,18 +294,6 @@ def _read_setting(file: pathlib.Path, setting: str) -> dict[str, str]:
         line = settings.line_of(refusal.path)
         raise errors.KeyRefused(file, refusal.text, line, refusal.path) from refusal
     return {name: value for name, value in variables.items() if value is not None}
-
-
-def _read_defaults(file: pathlib.Path) -> defaults.Defaults:
-    """Return the defaults that a stack's file selects, or else the Pulumi.yaml beside it."""
-    for source in filter(os.path.isfile, (file, file.with_name("Pulumi.yaml"))):
-        config = documents.read_file(source)[0].value.get("config") or {}
-        for key, value in config.items():
-            if isinstance(value, dict):
-                value = value.get("value", value.get("default"))
-            if key.rpartition(":")[2] == defaults.SETTING and str(value).isdecimal():
-                return defaults.Defaults(int(value))
-    return defaults.Defaults()
 
 
 def _get_dialect(options: argparse.Namespace) -> model.Dialect | None:

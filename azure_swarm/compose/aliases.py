@@ -14,7 +14,6 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from azure_swarm import defaults, wording
 from azure_swarm.compose import data_folders, errors, model, secret_texts, sections
 from azure_swarm.engine_api import Service, one_off_jobs
 
@@ -31,8 +30,6 @@ _DOCKER_HOST = "host.docker.internal"
 
 def exempt_jobs(project: model.Project, deployed: data_folders.Deployed) -> None:
     """Remove the container name of a deployed one-off job that a new alias would run again."""
-    if not project.options.rules.resolves_container_names:
-        return
     for name, service in project.services.items():
         if not _list_networks_without_name(project, name):
             continue
@@ -63,7 +60,7 @@ def add_container_names(project: model.Project) -> None:
         container = _get_container_name(service)
         keys = _list_networks_without_name(project, name)
         is_shared = owners[container.lower()] > 1
-        if keys and not is_shared and project.options.rules.resolves_container_names:
+        if keys and not is_shared:
             # Services that extend each other share these mappings.
             networks = dict(service.get("networks", {}))
             for key in keys:
@@ -77,8 +74,6 @@ def add_container_names(project: model.Project) -> None:
             )
             if is_shared:
                 reason = "another service has that name too. Call this service by its own name"
-            elif keys:
-                reason += f", or set {wording.spell(defaults.SETTING)} to 3"
             project.ignore(("services", name, "container_name"), reason)
 
 
@@ -191,8 +186,7 @@ def list_resolved(project: model.Project) -> set[str]:
     names = set()
     for name, service in project.services.items():
         names |= _list_names(project, name)
-        if project.options.rules.resolves_container_names:
-            names.add(_get_container_name(service).lower())
+        names.add(_get_container_name(service).lower())
     return names
 
 

@@ -140,24 +140,15 @@ def list_mounted(project: model.Project) -> Iterator[env_sources.Use]:
                     yield env_sources.Use(file, project.options.stored.exists(file))
 
 
-def list_conflicts(
-    project: model.Project,
-    variables: Mapping[str, str],
-) -> Iterator[tuple[env_sources.Use, str]]:
-    """List the entries that services get from an `env_file`, and `variables` also sets."""
+def override(project: model.Project, variables: Mapping[str, str]) -> None:
+    """Give the entries of each service's `env_file` the values that `variables` has."""
     for use in project.env_uses:
         environment = project.services.get(use.service, {}).get("environment", {})
         for name in use.list_supplied():
             # A later compose file may have replaced the entry.
             is_current = environment.get(name) == use.values[name]
             if is_current and name in variables and variables[name] != use.values[name]:
-                yield use, name
-
-
-def override(project: model.Project, variables: Mapping[str, str]) -> None:
-    """Give the entries of each service's `env_file` the values that `variables` has."""
-    for use, name in list_conflicts(project, variables):
-        project.services[use.service]["environment"][name] = variables[name]
+                environment[name] = variables[name]
 
 
 def read_literal(

@@ -13,7 +13,6 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import defaults
 from azure_swarm.compose import (
     characters,
     documents,
@@ -62,7 +61,6 @@ def load(
     secrets: Mapping[str, Any] | None = None,
     stored: env_sources.StoredFiles | None = None,
     replicas: Mapping[str, int] | None = None,
-    rules: defaults.Defaults | None = None,
 ) -> model.Project:
     """Load compose files, later ones merged over earlier ones.
 
@@ -72,7 +70,7 @@ def load(
     Without a `dialect`, the files decide. With `strict`, a key without effect is an
     error. With `allow_outside`, paths may leave the project's directory. `profiles`
     lists the active ones; without any, the variable `COMPOSE_PROFILES` does.
-    `secrets`, `stored`, `replicas` and `rules` are as in `Options`.
+    `secrets`, `stored` and `replicas` are as in `Options`.
 
     Raise a `ComposeError` if a file is refused.
     """
@@ -85,7 +83,6 @@ def load(
         secrets or {},
         stored=stored or env_sources.StoredFiles(),
         replicas=replicas or {},
-        rules=rules or defaults.Defaults(),
     )
     read = read_files(files, _make_reader(options))
     reading = ""
@@ -243,7 +240,7 @@ class _Loader:
         given = self._options
         built_in = interpolation.Variables({PROJECT_NAME: self._stack})
         environment = self._given
-        if given.rules.unifies_project_name:
+        if not given.reads_project_name:
             environment = interpolation.chain(built_in, environment)
         environment = self._add_variables([self._root / ".env"], environment)
         if is_spec:
@@ -357,8 +354,9 @@ class _Loader:
             self._env_uses += uses
             self._env_notices += notices
             is_supplied = any(PROJECT_NAME in use.list_supplied() for use in uses)
-            if is_supplied and self._options.rules.unifies_project_name:
-                service["environment"][PROJECT_NAME] = self._stack
+            if is_supplied and not self._options.reads_project_name:
+                own_name = self._options.environment[PROJECT_NAME]
+                service["environment"][PROJECT_NAME] = own_name
 
             if self._dialect is model.Dialect.STACK:
                 # As with Docker, an empty variable takes the caller's value.

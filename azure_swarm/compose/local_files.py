@@ -30,7 +30,6 @@ from azure_swarm.compose import (
     health_checks,
     local_folders,
     model,
-    project_names,
     sections,
     short_syntax,
 )
@@ -59,7 +58,6 @@ def attach(
     Warn of folders that the nodes must have, and of private files that builds get. A mount
     that is already `deployed` keeps its meaning.
     """
-    project_names.keep_volumes(project, deployed)
     data_folders.warn_of_host_folders(project)
     data = data_folders.declare_volumes(project, deployed)
 

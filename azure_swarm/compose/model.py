@@ -8,7 +8,7 @@ import pathlib
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple, Self
 
-from azure_swarm import defaults, wording
+from azure_swarm import wording
 from azure_swarm.compose import (
     documents,
     env_sources,
@@ -183,7 +183,8 @@ class Options:
     """The env files that take the place of local ones."""
     replicas: Mapping[str, int] = dataclasses.field(default_factory=dict)
     """What services have in place of their replicas: `web`, or `shop_web` in one stack."""
-    rules: defaults.Defaults = dataclasses.field(default_factory=defaults.Defaults)
+    reads_project_name: bool = False
+    """Whether the user's `COMPOSE_PROJECT_NAME` counts. Only `migrations` sets this."""
 
 
 @dataclasses.dataclass

@@ -11,7 +11,14 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from azure_swarm import values
-from azure_swarm.engine_api import automation, constraints, platforms, routing, views
+from azure_swarm.engine_api import (
+    automation,
+    constraints,
+    journal,
+    platforms,
+    routing,
+    views,
+)
 
 _Changes = dict[str, values.Change]
 
@@ -235,7 +242,7 @@ def merge_template(
     the digest of the live one.
     """
     forced = live.get("ForceUpdate", 0)
-    drift = find_drift(defer_keepalive(wanted, live), live, "TaskTemplate")
+    drift = find_drift(defer_defaults(wanted, live), live, "TaskTemplate")
     if not drift and wanted.get("ForceUpdate", forced) == forced:
         return copy.deepcopy(dict(live))
 
@@ -249,11 +256,11 @@ def merge_template(
     return merged
 
 
-def defer_keepalive(wanted: Any, live: Any) -> Any:
-    """Return the wanted spec without `KEEPALIVE` if the live one lacks that sysctl.
+def defer_defaults(wanted: Any, live: Any) -> Any:
+    """Return the wanted spec without `KEEPALIVE` and our log driver if the live one lacks them.
 
-    Both are ServiceSpecs or TaskTemplates. The sysctl is not worth a restart: a service
-    gets it with the next change that restarts its tasks. Likewise, the label with its
+    Both are ServiceSpecs or TaskTemplates. Neither setting is worth a restart: a service
+    gets them with the next change that restarts its tasks. Likewise, the label with its
     backend ports waits for the next update.
     """
     if not isinstance(wanted, Mapping) or not isinstance(live, Mapping):
@@ -262,11 +269,15 @@ def defer_keepalive(wanted: Any, live: Any) -> Any:
     deferred = dict(wanted)
     for key in ("TaskTemplate", "ContainerSpec"):
         if key in wanted:
-            deferred[key] = defer_keepalive(wanted[key], live.get(key))
+            deferred[key] = defer_defaults(wanted[key], live.get(key))
 
     if views.Service(wanted).backend_ports and not views.Service(live).backend_ports:
         deferred["Labels"] = dict(wanted["Labels"])
         del deferred["Labels"][routing.PORTS_LABEL]
+
+    has_default = wanted.get("LogDriver") == journal.make_default_driver()
+    if has_default and not live.get("LogDriver"):
+        del deferred["LogDriver"]
 
     sysctls = wanted.get("Sysctls")
     present = live.get("Sysctls") or {}

@@ -1,7 +1,8 @@
 """Reads what earlier releases have stored, so that all other code knows only today's shapes.
 
 There is one module for each storage format. It has the code for the data that no later format
-has. Nothing here imports Pulumi, a component or a command: callers pass in what they have read.
+has. `older_defaults` and `project_names` serve the stacks that had older defaults.
+Nothing here imports Pulumi, a component or a command: callers pass in what they have read.
 """
 
 from collections.abc import Mapping

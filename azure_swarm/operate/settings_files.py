@@ -18,7 +18,8 @@ import subprocess
 from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any
 
-from azure_swarm import defaults, hints, operate, pulumi_files
+from azure_swarm import hints, operate, pulumi_files
+from azure_swarm.arm import regions
 from azure_swarm.components import validators
 from azure_swarm.compose import errors
 from azure_swarm.operate import programs, projects
@@ -133,9 +134,8 @@ def read_all(
         for given in (_read_declared(folder), read(stack, folder, file)):
             settings |= {key: item for key, item in given.items() if item is not None}
     if not settings["location"]:
-        version = defaults.parse(settings[defaults.SETTING])
-        configured = defaults.normalize_region(settings.get("azure-native:location"))
-        settings["location"] = version.choose_region(configured)
+        configured = regions.normalize(settings.get("azure-native:location"))
+        settings["location"] = configured or regions.DEFAULT
     return settings
 
 
@@ -243,12 +243,8 @@ def _require_values(
     for key, default in _read_defaults().items():
         value = settings.get(key)
         is_encrypted = isinstance(value, dict) and "secure" in value
-        # The commands need the version of the defaults before Pulumi decrypts anything.
-        if type(default) in _SCALARS and (key == defaults.SETTING or not is_encrypted):
+        if type(default) in _SCALARS and not is_encrypted:
             _require_scalar(f"{where}{key}", value, type(default))
-    if settings.get(defaults.SETTING) is None:
-        version = _read_declared(project.folder).get(defaults.SETTING)
-        _require_scalar(f"{projects.FILE}: {defaults.SETTING}", version, int)
 
     # Pulumi would pass 3.0 to the program as 3.
     variables = pulumi_files.decrypt(settings.get("variables"))
@@ -279,9 +275,7 @@ def _require_scalar(where: str, value: Any, kind: type) -> None:
     text = str(value).lower() if isinstance(value, bool) else str(value)
     if value is None or pattern.fullmatch(text):
         return
-    found = repr(text)
-    if isinstance(value, dict):
-        found = "an encrypted value" if "secure" in value else "a map"
+    found = "a map" if isinstance(value, dict) else repr(text)
     raise operate.ToolError(f"{where} must be {expected}; got {found}.")
 
 

@@ -10,7 +10,7 @@ import threading
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from azure_swarm import defaults, hints, operate, pulumi_secrets, ssh
+from azure_swarm import hints, operate, pulumi_secrets, ssh
 from azure_swarm.operate import clouds, connections, messages, projects, settings_files
 from azure_swarm.operate.stack import (
     backends,
@@ -93,21 +93,6 @@ class Stack:
         """The stack's settings, including defaults; invalid settings raise a `ToolError`."""
         file = self.cloud.find_settings_file(self.name)
         return settings_files.read_all(self.name, self.project.folder, file)
-
-    @property
-    def readable_defaults(self) -> defaults.Defaults:
-        """Like `defaults`, but the oldest version for invalid settings, so inspections work."""
-        with contextlib.suppress(operate.ToolError, LookupError, TypeError, ValueError):
-            return self.defaults
-        return defaults.Defaults()
-
-    @property
-    def defaults(self) -> defaults.Defaults:
-        """The default behaviour selected by the `defaultsVersion` setting.
-
-        Raise a `ToolError` if the settings are invalid.
-        """
-        return defaults.parse(self.settings[defaults.SETTING])
 
     @property
     def region(self) -> str:

@@ -6,7 +6,7 @@ are the second step, for the answers that exist only after a repair of the swarm
 A service requests what its compose files say. In a release, those are the checkout's files. An
 update that releases nothing, which is `up --keep-images` or `up` in a promoted stack, reads the
 deployed files instead, and takes only the settings from the checkout. The planner then never sees
-the checkout's compose edits, unless there is `--use-checkout` or `defaultsVersion` is below 3.
+the checkout's compose edits, unless there is `--use-checkout`.
 
 A service restarts, and a one-off job runs, only if its planned spec differs from its deployed
 spec. A job whose last run has failed runs again too, and a suspended job does not run. `rollback`

@@ -331,14 +331,6 @@ class Record:
         """List the one-off jobs that are rolled back, and so may have zero replicas."""
         return [name for name, hold in self.holds.items() if hold.is_suspended]
 
-    def restores_health_check(self, name: str) -> bool:
-        """True if a service is rolled back to an earlier health check."""
-        hold = self.holds.get(name)
-        return hold is not None and any(
-            versions.HEALTH_CHECK in hold.target.list_restorable(rejected)
-            for rejected in hold.rejected
-        )
-
     def list_working(self, name: str) -> list[versions.Version]:
         """List the last successful version of a service, and then its released version."""
         return [

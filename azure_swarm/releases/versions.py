@@ -64,7 +64,7 @@ class Version:
 
     If the build context has files that are not source code, or the image is promoted, the hash
     of the source code alone follows after a space. Either hash may be followed by aliases, each
-    after a `|`: the hashes that other values of `defaultsVersion` compute for the same files.
+    after a `|`: the hashes that a stored record may have for the same files.
     """
     hashes: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The hash of every part."""
@@ -114,7 +114,7 @@ class Version:
     def add_aliases(self, other: Version) -> Version:
         """Return this version with the hashes that another has for the same source code.
 
-        A rollback from before `defaultsVersion` 3 then outlasts edits that no build reads.
+        A rollback that has the hash of a whole context then outlasts edits that no build reads.
         """
         newest = other.code.partition(_ALIAS)[0]
         if is_same_hash(self.code, newest) or not is_same_hash(self.code, other.code):
@@ -138,8 +138,8 @@ class Version:
     def list_edits(self, other: Version) -> list[str]:
         """List the changes that can be a user's fix of another version.
 
-        The start interval and the start period of a health check also depend on
-        `defaultsVersion`, the hosts' engine and the previous state, so they fix nothing.
+        The start interval and the start period of a health check also depend on the hosts' engine
+        and the previous state, so they fix nothing.
         """
         changes = self.list_changes(other)
         if self.can_restore(HEALTH_CHECK) and other.can_restore(HEALTH_CHECK):

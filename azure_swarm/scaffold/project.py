@@ -13,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from azure_swarm import compose, defaults, hints, operate, pulumi_files, user_files
+from azure_swarm import compose, hints, operate, pulumi_files, user_files
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm.ports import port_lists
 from azure_swarm.engine_api import homes
@@ -173,7 +173,7 @@ class _Writer:
         entries = [
             f"{name}={os.path.relpath(file, self._target)}" for file in self._files
         ]
-        self._settings = {"applications": entries, defaults.SETTING: defaults.LATEST}
+        self._settings = {"applications": entries}
 
     def _read_existing(self) -> None:
         """Read the first application of the project."""

@@ -7,7 +7,7 @@ import pathlib
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import compose, defaults, pulumi_files
+from azure_swarm import compose, pulumi_files
 from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import env_files, env_sources, secret_texts, stand_ins
 from azure_swarm.operate import program_values
@@ -49,7 +49,6 @@ class _Reader:
         """Load the files with the stand-ins so far."""
         given = {**self.invented.variables, **self._settings.get("variables", {})}
         given[env_files.ABSENT] = "\n".join(self.absent)
-        version = int(self._settings.get(defaults.SETTING, defaults.OLDEST))
         return compose.load(
             self._files,
             self._name,
@@ -57,7 +56,6 @@ class _Reader:
             allow_outside=self._settings.get("composeAllowOutside") in (True, "true"),
             secrets={**self._settings.get("secrets", {}), **self.secrets},
             stored=self._stored,
-            rules=defaults.Defaults(version),
         )
 
     def repeat[T](self, attempt: Callable[[], T]) -> T:

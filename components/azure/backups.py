@@ -66,9 +66,9 @@ class BackupOptions(inputs.Options):
     """The e-mail addresses and webhook URLs that receive alerts, with spaces between them.
 
     A URL may have the prefix `slack:`, `teams:` or `discord:`. A chat receives the alerts of
-    `monitoring`. An e-mail address receives Azure's alerts about backups and, from
-    `defaults_version` 2, outages. A plain webhook receives both (docs/monitoring.md). Encrypt
-    the value with `pulumi config set --secret`.
+    `monitoring`. An e-mail address receives Azure's alerts about backups and outages. A plain
+    webhook receives both (docs/monitoring.md). Encrypt the value with
+    `pulumi config set --secret`.
     """
 
     @property

@@ -8,7 +8,8 @@ from typing import Any
 
 import pulumi
 
-from azure_swarm import arm, defaults, wording
+from azure_swarm import arm, wording
+from azure_swarm.arm import regions
 from azure_swarm.components import inputs, last_update, options, validators
 from azure_swarm.migrations import format_1, format_4
 
@@ -87,7 +88,7 @@ def list_used_regions() -> set[str] | None:
     if not resources:
         return None
     return {
-        defaults.normalize_region(state.get("location"))
+        regions.normalize(state.get("location"))
         for token, state in resources
         if token.startswith(arm.AZURE) and token != GROUP
     }

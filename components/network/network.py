@@ -8,8 +8,14 @@ from typing import Annotated, NotRequired, TypedDict
 import pulumi
 import pulumi_azure_native.network as azure_network
 
-from azure_swarm import defaults, ssh, wording
-from azure_swarm.components import inputs, last_update, options, validators
+from azure_swarm import ssh, wording
+from azure_swarm.components import (
+    inputs,
+    last_update,
+    options,
+    upgrade_consent,
+    validators,
+)
 from azure_swarm.components.azure import names, resources
 from azure_swarm.components.network import (
     bastion,
@@ -44,10 +50,8 @@ class ClusterNetworkArgs(TypedDict):
     """Published UDP ports to record in the state, so updates keep them closed; default none."""
     inside_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """TCP ports to open between hosts, in addition to the swarm's own ports; default none."""
-    defaults_version: NotRequired[
-        Annotated[int, validators.between(defaults.OLDEST, defaults.LATEST)]
-    ]
-    """From 3, a new network without a `location` uses azure-native:location; default 1."""
+    defaults_version: NotRequired[upgrade_consent.Version]
+    """Has no effect on the network. 1 and 2 are refused."""
     refusal: NotRequired[inputs.InputError]
     """A validation error to raise before the network is created or updated; default none.
 
@@ -95,10 +99,10 @@ class ClusterNetwork(pulumi.ComponentResource):
             checks.require("name", name, validators.host_name(_LONGEST_NAME)(name))
             checks.refuse(options.list_network_conflicts(network, access))
         _check_sources(name, network, access)
-        version = defaults.Defaults(args.get("defaults_version", defaults.OLDEST))
-        network = region.fill_in(name, network, version)
+        upgrade_consent.refuse_removed(args.get("defaults_version", 0))
+        network = region.fill_in(name, network)
         region.warn_of_difference(name, network)
-        region.compare_with_provider(name, network, version, opts)
+        region.compare_with_provider(name, network, opts)
         _warn_of_routes(name, network, access)
         self.open_ports = sorted(set(args.get("open_ports", ())))
         self.open_udp_ports = sorted(set(args.get("open_udp_ports", ())))

@@ -6,7 +6,8 @@ from collections.abc import Iterator
 import pulumi
 import pulumi_azure_native as azure_native
 
-from azure_swarm import defaults, wording
+from azure_swarm import wording
+from azure_swarm.arm import regions
 from azure_swarm.components import inputs, last_update, options
 from azure_swarm.components.azure import resources
 from azure_swarm.components.network import fixed
@@ -14,18 +15,14 @@ from azure_swarm.components.network import fixed
 _SECURITY_GROUP = "azure-native:network:NetworkSecurityGroup"
 
 
-def fill_in(
-    name: str,
-    network: options.NetworkOptions,
-    version: defaults.Defaults,
-) -> options.NetworkOptions:
+def fill_in(name: str, network: options.NetworkOptions) -> options.NetworkOptions:
     """Return the options of the network `name`, with its region if they do not name one.
 
     A deployed network keeps its region, so the result depends on the previous state.
     """
     if not isinstance(network.location, options.UnnamedRegion):
         return network
-    region = _find_deployed(name) or version.choose_region(_read_configured())
+    region = _find_deployed(name) or _read_configured() or regions.DEFAULT
     return dataclasses.replace(network, location=options.UnnamedRegion(region))
 
 
@@ -40,13 +37,12 @@ def warn_of_difference(name: str, network: options.NetworkOptions) -> None:
 def compare_with_provider(
     name: str,
     network: options.NetworkOptions,
-    version: defaults.Defaults,
     opts: pulumi.ResourceOptions | None,
 ) -> None:
     """Refuse a region that `fill_in` has chosen if an explicit provider has another region.
 
     The provider's region is an output, so it is known too late to become the default. A
-    deployed network and an older `defaults_version` cause only a warning.
+    deployed network causes only a warning.
     """
     region = network.location
     provider = resources.find_provider("azure-native", opts or pulumi.ResourceOptions())
@@ -56,10 +52,10 @@ def compare_with_provider(
     is_deployed = bool(_find_deployed(name))
 
     def list_conflicts(known: str | None) -> Iterator[inputs.Conflict]:
-        wanted = defaults.normalize_region(known)
+        wanted = regions.normalize(known)
         if wanted in ("", region):
             return
-        if is_deployed or not version.follows_configured_region:
+        if is_deployed:
             _warn(name, region, wanted, "its provider")
             return
         expected = (
@@ -72,23 +68,17 @@ def compare_with_provider(
 
 
 def _warn(name: str, region: str, configured: str, origin: str) -> None:
-    """Warn that a network does not use the region that `origin` has configured."""
-    if _find_deployed(name):
-        reason = "it is deployed there"
-        wanted = str(region)
-    else:
-        reason = f"{wording.spell(defaults.SETTING)} is below 3"
-        wanted = configured
-    edit = wording.find_edit("location", wanted) or f"set 'location: {wanted}'"
+    """Warn that a deployed network is not in the region that `origin` has configured."""
+    edit = wording.find_edit("location", region) or f"set 'location: {region}'"
     pulumi.warn(
         f"Network '{name}' uses the region {region} instead of {configured} from "
-        f"{origin}, because {reason}. "
-        f"To use {wanted} without this warning, {edit}."
+        f"{origin}, because it is deployed there. "
+        f"To use {region} without this warning, {edit}."
     )
 
 
 def _read_configured() -> str:
-    return defaults.normalize_region(azure_native.config.location)
+    return regions.normalize(azure_native.config.location)
 
 
 def _find_deployed(name: str) -> str:

@@ -43,6 +43,7 @@ class Swarm(component.Component):
     ) -> None:
         super().__init__(name, {}, opts)
         self.network = args.managers[0].args.network
+        self.defaults_version = args.swarm_inputs.get("defaults_version", 0)
         self.hosts = [*args.managers, *args.workers]
         self.plan = [_make_plan(host, "manager") for host in args.managers]
         self.plan += [_make_plan(host, "worker") for host in args.workers]
@@ -132,6 +133,7 @@ class Application(component.Component):
             allow_outside=args.compose_allow_outside,
             engine=args.swarm.find_engine(),
             secrets=args.secrets,
+            defaults_version=args.swarm.defaults_version,
         )
 
         models = {name: files.model}

@@ -1,7 +1,7 @@
 """Hashes the inputs of a build: its files, Dockerfile, arguments and options.
 
-An older `defaultsVersion` hashes more inputs. Its hashes, also with the cache options, are kept as
-aliases, so that the same inputs still match the images and rollbacks of the release record.
+The hashes of the whole context, also with the cache options, are kept as aliases, so that the same
+inputs still match the images and rollbacks that a release record has under those hashes.
 """
 
 import contextlib
@@ -32,7 +32,7 @@ class BuildInputs:
     options: Mapping[str, Any]
     other_contexts: Sequence[pathlib.Path]
     reads: Collection[str] | None
-    """The paths that the Dockerfile can read, or None to hash as `defaultsVersion` 2 does."""
+    """The paths that the Dockerfile can read, or None to hash all files and options."""
 
     def hash_content(self) -> str:
         """Return the hash that decides whether the image is built again."""

@@ -7,7 +7,7 @@ from typing import Any
 
 import pulumi
 
-from azure_swarm import compose, defaults, sites
+from azure_swarm import compose, sites
 from azure_swarm.arm import images
 from azure_swarm.components import inputs, options, stack_hints, validators
 from azure_swarm.components.host import plans
@@ -115,21 +115,16 @@ def read(
     *,
     site_options: built_in.SiteOptions,
     disk_name: str = "volumes",
-    defaults_version: int = defaults.OLDEST,
     registries: image_volumes.Access | None = None,
 ) -> Applications:
     """Read each application's compose file and convert it to specs for the planned hosts."""
-    rules = defaults.Defaults(defaults_version)
     is_alone = bool(update.request.application)
-    site_options = built_in.apply_defaults(site_options, rules)
     listed = {
         name: [path] if isinstance(path, str) else path for name, path in paths.items()
     }
-    chosen = application_files.choose_applications(listed, update, rules)
+    chosen = application_files.choose_applications(listed, update)
     files = {
-        name: application_files.ApplicationFiles(
-            name, own, update, rules, settings.env_files
-        )
+        name: application_files.ApplicationFiles(name, own, update, settings.env_files)
         for name, own in chosen.items()
     }
 
@@ -137,7 +132,7 @@ def read(
         given = dataclasses.replace(
             settings, variables={**invented, **settings.variables}
         )
-        loaded = loader.Loader(files, given, rules)
+        loaded = loader.Loader(files, given)
         projects = loaded.projects
         routes = _make_routes(projects, site_options, is_alone=is_alone)
         applications = _convert(
@@ -148,12 +143,10 @@ def read(
         for warning in update_order.apply_consents(own, labelled):
             pulumi.warn(warning)
         engine = images.find_engine(hosts.host_image, hosts.docker_version)
-        apply_defaults(rules, projects, own, labelled, engine, update)
-        if rules.keeps_container_logs:
-            log_retention.keep_logs(applications.models, hosts.cloud_config)
+        apply_defaults(projects, own, labelled, engine, update)
+        log_retention.keep_logs(applications.models, hosts.cloud_config)
         if stack_hints.is_deploying_to_azure():
-            for warning in untracked_files.check(projects, rules):
-                pulumi.warn(warning)
+            untracked_files.refuse(projects)
         for guard in loaded.guards:
             guard.refuse_lost_variables(
                 update.record.files[guard.application].variables
@@ -174,26 +167,17 @@ def read(
 
 
 def apply_defaults(
-    rules: defaults.Defaults,
     projects: Sequence[compose.Project],
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
     engine: int | None,
     update: updates.Update,
 ) -> None:
-    """Set the update orders and health checks that `defaultsVersion` selects.
-
-    This compares with the previous state, to warn of the running services that restart.
-    """
-    if rules.starts_web_first:
-        update_order.start_web_first(models, hosts)
-    if rules.speeds_up_rollouts:
-        probed = rollout_speed.probe_starting_tasks(models, engine, update)
-        rollout_speed.warn_of_restarts(probed, update.record)
-        rollout_speed.update_several_at_once(projects, models, hosts)
-    if rules.awaits_crash_recovery:
-        extended = start_periods.extend(models, engine)
-        start_periods.warn_of_restarts(extended, update.record)
+    """Set the update orders and health checks. The result depends on the previous state."""
+    update_order.start_web_first(models, hosts)
+    rollout_speed.probe_starting_tasks(models, engine, update)
+    rollout_speed.update_several_at_once(projects, models, hosts)
+    start_periods.extend(models, engine)
 
 
 def _convert(

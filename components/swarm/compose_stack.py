@@ -10,8 +10,14 @@ from typing import Annotated, Any, NotRequired, TypedDict
 
 import pulumi
 
-from azure_swarm import compose, defaults, failures, wording
-from azure_swarm.components import inputs, last_update, notes, validators
+from azure_swarm import compose, failures, wording
+from azure_swarm.components import (
+    inputs,
+    last_update,
+    notes,
+    upgrade_consent,
+    validators,
+)
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import notices, password_check, swarm_cluster
 from azure_swarm.components.swarm.releases import (
@@ -43,7 +49,7 @@ from azure_swarm.components.swarm.volumes import (
 from azure_swarm.compose import data_folders, env_sources
 from azure_swarm.engine_api import ApiObject, Service, comparison, disk, one_off_jobs
 from azure_swarm.engine_api import names as engine_names
-from azure_swarm.migrations import format_4
+from azure_swarm.migrations import format_4, project_names
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import record, requests, versions
 from azure_swarm.releases import storage as record_storage
@@ -136,7 +142,7 @@ def read_compose_files(
     env_files: Mapping[str, str] | None = None,
     provider: pulumi.ProviderResource | None = None,
     replicas: Mapping[str, int] | None = None,
-    defaults_version: int = defaults.OLDEST,
+    defaults_version: int = 0,
 ) -> ComposeFiles:
     """Read compose files and merge them as `docker stack deploy -c` does.
 
@@ -146,8 +152,8 @@ def read_compose_files(
     `allow_outside` is set. Values in `secrets` replace the secrets' files. `env_files` is
     the `envFiles` setting, which `azure-swarm env` writes. `provider` replaces the default
     swarm provider, which inspects the images. `replicas` overrides the replicas of services,
-    such as `{"web": 4}`. With `defaults_version` 3, container names resolve, and
-    `COMPOSE_PROJECT_NAME` is `name` everywhere.
+    such as `{"web": 4}`. `defaults_version` 3 is the consent to a restart that an upgrade asks
+    for.
 
     If `engine`, the hosts' major Docker version, is given, keys that this version would
     ignore are dropped with a warning. An invalid file raises a `ComponentError` that names
@@ -171,13 +177,13 @@ def read_compose_files(
         secrets=secrets,
         stored=env_sources.StoredFiles(env_files),
         replicas=replicas,
-        rules=defaults.Defaults(defaults_version),
     )
     if unknown := explain_unknown_replicas(replicas or {}, [project]):
         raise inputs.ComponentError(f"ComposeStack '{name}': {unknown}")
     project.has_cronjob = True
     access = image_volumes.Access(provider=provider, pull=requests.read().pull)
     read = convert_project(project, engine, access)
+    upgrade_consent.require_for_aliases(project, read.model, defaults_version)
     read.model.warnings.extend(schedules.list_unstarted(project, read.model))
     return read
 
@@ -191,7 +197,6 @@ def load_project(
     secrets: Mapping[str, pulumi.Input[str]] | None = None,
     stored: env_sources.StoredFiles | None = None,
     replicas: Mapping[str, int] | None = None,
-    rules: defaults.Defaults | None = None,
 ) -> compose.Project:
     """Load and merge compose files into a project, which may be edited before conversion.
 
@@ -206,7 +211,6 @@ def load_project(
             secrets=secrets,
             stored=stored,
             replicas=replicas,
-            rules=rules,
         )
     except compose.ComposeError as error:
         message = f"ComposeStack '{name}': {error}"
@@ -245,6 +249,7 @@ def convert_project(
     owner = f"ComposeStack '{name}'"
     try:
         format_4.keep_bind_mounts(project, deployed)
+        project_names.keep_deployed(project, deployed)
         compose.attach_local_files(project, deployed)
         model = compose.convert(project, engine)
     except compose.ComposeError as error:
@@ -665,9 +670,7 @@ class ComposeStack(pulumi.ComponentResource):
             "recorded_image": self._images.find_recorded(service),
             "disk_id": self._cluster.disk_id if disk.follows(spec) else None,
             "snapshot_disk_id": self._cluster.snapshot_disk_id,
-            "watch_seconds": worker_watch.find_seconds(
-                self._model, service, self._cluster.defaults
-            ),
+            "watch_seconds": worker_watch.find_seconds(self._model, service),
             "shared_with": storage.list_sharers(self._model, spec),
         }
         nodes = self._cluster.list_needed(spec)

@@ -1,36 +1,14 @@
-"""Reports the notices about compose files and older defaults in a preview."""
+"""Reports the notices about compose files in a preview."""
 
-import itertools
 import pathlib
 import shlex
-from collections.abc import Iterator
 
 import pulumi
 
-from azure_swarm import compose, defaults, plugins, program_runs, wording
+from azure_swarm import compose
 from azure_swarm.components import notes, stack_hints
 from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import env_sources
-
-
-def suggest_latest_defaults(rules: defaults.Defaults) -> None:
-    """Say how to adopt the latest defaults, once for all swarms of a program."""
-    if rules.version == defaults.LATEST or not plugins.is_run_by_pulumi():
-        return
-    if next(_count_suggestions()):
-        return
-    command = stack_hints.make().configure(defaults.SETTING, str(defaults.LATEST))
-    edit = wording.find_edit(defaults.SETTING, defaults.LATEST)
-    advice = f"{edit}." if edit else f"run: {command}"
-    example = "undoing failed updates"
-    if rules.restores_failed_updates:
-        example = "failing a release whose worker crashes"
-    pulumi.info(f"For safer defaults, such as {example}, {advice}")
-
-
-@program_runs.once
-def _count_suggestions() -> Iterator[int]:
-    return itertools.count()
 
 
 def report(model: compose.StackSpec, application: pulumi.Resource) -> None:

@@ -8,12 +8,11 @@ from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_che
 
 import pulumi
 
-from azure_swarm import boot, compose, defaults, failures
-from azure_swarm.boot import container_logs
-from azure_swarm.components import inputs, validators
+from azure_swarm import boot, compose, failures
+from azure_swarm.components import inputs, upgrade_consent, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import plans
-from azure_swarm.components.swarm import notices, workloads
+from azure_swarm.components.swarm import workloads
 from azure_swarm.components.swarm.releases import (
     declarations,
     release_record,
@@ -114,20 +113,11 @@ class SwarmInputs(TypedDict):
     same name.
     """
 
-    defaults_version: NotRequired[
-        Annotated[
-            int,
-            validators.between(defaults.OLDEST, defaults.LATEST),
-            inputs.StackDefault(defaults.OLDEST),
-        ]
-    ]
-    """The version of the default behaviour; default 1. New projects use 3.
+    defaults_version: NotRequired[upgrade_consent.Version]
+    """The consent to the restarts of one upgrade; default 0, which is no consent.
 
-    With 2, a failed update restores the previous version of the service, image tags keep
-    their digests, `variables` override the entries of each `env_file`, the project records
-    its state backend, and a deployment to Azure refuses values from untracked files.
-    `restore`, `doctor` and `branch down` are stricter too. With 3, web services also roll out
-    faster, and a worker that crashes after its start fails the release (docs/upgrade.md).
+    If an earlier release deployed the stack with 1, 2 or without this value, updates wait until
+    it is 3 (CHANGELOG.md). It has no other effect, and 1 and 2 are refused.
     """
     max_unavailable: NotRequired[
         Annotated[int, validators.at_least(1), inputs.StackDefault(4)]
@@ -149,12 +139,10 @@ class SwarmInputs(TypedDict):
     `always` resolves tags at every `up`. `changed` resolves a tag when the image in the
     compose file changes, and with `up --pull`. With `never`, each node pulls the image that
     the tag points to at that moment, and tasks are placed regardless of the image's
-    platforms. `auto` means `always` with `defaults_version` 1, and `changed` with later
-    versions.
+    platforms. `auto` means `changed`.
 
     Checking an unchanged tag does not count as a pull if your machine can reach the
-    registry. With `defaults_version` 1, copies of `mirrored_images` always follow their
-    tag.
+    registry.
     """
     allow_data_loss: NotRequired[Annotated[Sequence[str], validators.distinct]]
     """The volumes and bind mounts whose data a service may lose in an update; default none.
@@ -182,9 +170,9 @@ class SwarmClusterArgs(SwarmInputs):
     applications: NotRequired[Sequence[compose.StackSpec]]
     """The model of each `ComposeStack` that will run on the swarm; default none.
 
-    The swarm edits the models: it applies the safe update orders and health checks of
-    `defaults_version`, and puts volumes on the data disk. It also checks their placement,
-    and their mounts for data loss, before anything changes.
+    The swarm edits the models: it applies the safe update orders and health checks, and puts
+    volumes on the data disk. It also checks their placement, and their mounts for data loss,
+    before anything changes.
     """
     storage_host: NotRequired[Host]
     """The host of the `VolumeDisk` for the volumes of `applications`; default none.
@@ -285,8 +273,6 @@ class SwarmCluster(pulumi.ComponentResource):
     """The data disk's ID if it existed before this update. Services wait for its snapshot."""
     allow_data_loss: Sequence[str] = ()
     """The volumes and bind mounts whose data this update may lose."""
-    defaults = defaults.Defaults()
-    """The default behaviour that `defaults_version` selects."""
     follows_tags = False
     """Whether every update gives a pulled image the current digest of its tag."""
     pins_tags = False
@@ -300,7 +286,7 @@ class SwarmCluster(pulumi.ComponentResource):
     ) -> None:
         args = inputs.normalize(f"SwarmCluster '{name}'", SwarmClusterArgs, args)
         _check(f"SwarmCluster '{name}'", args)
-        self.update = args.get("update") or _begin_update(name)
+        self.update = args.get("update") or _begin_update(name, args)
         self.declared = declarations.Declarations()
         failures.prevent_later_deletes(opts.parent if opts else None)
         managers = list(args["managers"])
@@ -311,7 +297,6 @@ class SwarmCluster(pulumi.ComponentResource):
         self._args = args
         self.allow_data_loss = args.get("allow_data_loss", ())
         update_settings = self._configure_updates(args)
-        notices.suggest_latest_defaults(self.defaults)
 
         self.storage_host = args.get("storage_host")
         self._node_args = {
@@ -500,17 +485,15 @@ class SwarmCluster(pulumi.ComponentResource):
 
     def _configure_updates(self, args: Mapping[str, Any]) -> dict[str, Any]:
         """Set the policies for image tags and failed updates, and return the provider settings."""
-        self.defaults = defaults.Defaults(args.get("defaults_version", defaults.OLDEST))
-        resolution = args.get("resolve_image")
-        if resolution in ("auto", None) and self.defaults.pins_tags:
+        resolution = args.get("resolve_image", "auto")
+        if resolution == "auto":
             resolution = "changed"
-        self.follows_tags = resolution not in ("changed", "never")
-        self.pins_tags = self.defaults.pins_tags and resolution == "changed"
+        self.follows_tags = resolution == "always"
+        self.pins_tags = resolution == "changed"
         return {
             **inputs.select(sdk.ProviderArgs, inputs.select(SwarmInputs, args)),
-            "resolve_image": "always" if resolution == "auto" else resolution,
-            # None keeps the provider's configuration of older projects unchanged.
-            "restore_failed_updates": self.defaults.restores_failed_updates or None,
+            "resolve_image": resolution,
+            "restore_failed_updates": True,
         }
 
     def _add_applications(self, hosts: Sequence[Host]) -> Mapping[str, Any]:
@@ -520,7 +503,7 @@ class SwarmCluster(pulumi.ComponentResource):
         if "update" not in args:
             planned = [self.plan_host(host) for host in hosts]
             advice = "" if self.storage_host else "give the swarm a storage_host"
-            workloads.prepare(models, planned, self.defaults, self.update, advice)
+            workloads.prepare(models, planned, advice)
             subnet_size = args.get("subnet_size", _SUBNET_SIZE)
             workloads.check_fit(models, planned, subnet_size, advice)
         self.applications = models
@@ -561,18 +544,13 @@ class SwarmCluster(pulumi.ComponentResource):
         prepared: dict[str, list[pulumi.Resource]] = {
             name: [ready[name]] for name in ready
         }
-        logs_requests = any(
-            container_logs.has_request_log(model.services.values())
-            for model in self._args.get("applications", ())
-        )
         for host in hosts:
             if isinstance(host, _MaintainedHost):
                 opts = self.make_options(self, [ready[host.host_name], *first])
                 software = host.maintain(opts)
                 self._maintained.append((host, software))
                 # A task cannot start before these files have opened its log socket.
-                if self.defaults.keeps_container_logs or logs_requests:
-                    prepared[host.host_name].append(software)
+                prepared[host.host_name].append(software)
                 opts = self.make_options(self, [software])
                 host.admit_operators(host.host_name, opts)
                 if not first:
@@ -674,7 +652,8 @@ async def _wait_for_nodes(
     return _Joined(nodes, pulumi.resource.DependencyResource(urn))
 
 
-def _begin_update(name: str) -> updates.Update:
+def _begin_update(name: str, args: SwarmClusterArgs) -> updates.Update:
+    upgrade_consent.require(args.get("defaults_version", 0))
     update = update_start.begin(name, requests.read())
     # A `ComposeStack` may yet replace a build with `images_from` or `image_digests`.
     return dataclasses.replace(update, copies_images=True)

@@ -5,7 +5,7 @@ from typing import Any, Protocol
 
 import pulumi
 
-from azure_swarm import defaults, failures
+from azure_swarm import failures
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import updates
 
@@ -16,7 +16,6 @@ class Cluster(Protocol):
     provider: sdk.Provider
     managers: list[sdk.SwarmNode]
     update: updates.Update
-    defaults: defaults.Defaults
     platform: str
     follows_tags: bool
     pins_tags: bool

@@ -5,7 +5,7 @@ from typing import Any
 
 import pulumi
 
-from azure_swarm import compose, defaults
+from azure_swarm import compose
 from azure_swarm.components import last_update
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm.services import (
@@ -26,8 +26,6 @@ Models = Mapping[str, compose.StackSpec]
 def prepare(
     models: Models,
     hosts: Sequence[plans.HostPlan],
-    rules: defaults.Defaults,
-    update: updates.Update,
     missing_disk: str,
 ) -> None:
     """Edit the services' volumes, update orders and health checks.
@@ -39,11 +37,8 @@ def prepare(
     labelled = disk_volumes.label_host(hosts)
     for warning in update_order.apply_consents(models, labelled):
         pulumi.warn(warning)
-    if rules.starts_web_first:
-        update_order.start_web_first(models, labelled)
-    if rules.awaits_crash_recovery:
-        extended = start_periods.extend(models, engine=None)
-        start_periods.warn_of_restarts(extended, update.record)
+    update_order.start_web_first(models, labelled)
+    start_periods.extend(models, engine=None)
 
 
 def check_fit(

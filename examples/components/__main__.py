@@ -9,9 +9,7 @@ access = az.AccessOptions(operator_networks=("203.0.113.0/24",))  # Allowed to u
 notes = az.read_compose_files("notes", ["compose.yaml"]).model
 port = 80  # Of the ports that compose.yaml publishes, only this one is public.
 
-network = az.ClusterNetwork(
-    "net", {"defaults_version": 3, "access_options": access, "open_ports": [port]}
-)
+network = az.ClusterNetwork("net", {"access_options": access, "open_ports": [port]})
 ingress = az.Ingress("edge", {"network": network, "ports": [port]})
 registry = az.PrivateRegistry("registry", {"network": network})
 
@@ -23,7 +21,6 @@ manager, worker = (
 swarm = az.SwarmCluster(
     "swarm",
     {
-        "defaults_version": 3,
         "managers": [manager],
         "workers": [worker],
         "applications": [notes],

@@ -31,7 +31,7 @@ managers = read_hosts("managers")
 workers = read_hosts("workers")
 swarm = SwarmCluster(
     "swarm",
-    {"defaults_version": 3, "managers": managers, "workers": workers},
+    {"managers": managers, "workers": workers},
 )
 site = read_compose_files("site", ["compose.yaml"])
 ComposeStack("site", {"cluster": swarm, "model": site.model})

@@ -7,7 +7,6 @@ runtime:
     virtualenv: .venv
 config:
   applications: {type: array, items: {type: string}, default: ["notes=compose.yaml"]}
-  defaultsVersion: {type: integer, default: 3}
   location: {type: string, default: swedencentral}
   publicPorts: {default: []}
   managedDatabase:

@@ -9,7 +9,6 @@ access = AccessOptions(operator_networks=("203.0.113.0/24",))
 web = Cluster(
     "web",
     {
-        "defaults_version": 3,
         "access_options": access,
         "applications": {"site": "compose.yaml"},
         "public_ports": [80],

@@ -21,7 +21,6 @@ hosts = HostOptions(
     metadata_for_containers=True,
 )
 args: ClusterArgs = {
-    "defaults_version": 3,
     "tags": {"cost-center": "4711", "team": "notes"},
     "network_options": network,
     "host_options": hosts,

@@ -7,7 +7,6 @@ from azure_swarm import AccessOptions, Cluster, RegistryOptions, make_plan
 apps = Cluster(
     "apps",
     {
-        "defaults_version": 3,
         "access_options": AccessOptions(operator_networks=("203.0.113.0/24",)),
         "applications": {"blog": "blog/compose.yaml", "status": "status/compose.yaml"},
         "public_ports": [80, 8080],

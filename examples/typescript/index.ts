@@ -1,7 +1,6 @@
 import * as swarm from "@pulumi/azure-swarm";
 
 const shop = new swarm.Environment("shop", {
-    defaultsVersion: 3,
     // SSH is allowed from these networks only.
     operatorNetworks: ["203.0.113.0/24"],
     applications: { web: "compose.yaml" },

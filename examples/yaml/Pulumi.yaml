@@ -5,7 +5,6 @@ resources:
   shop:
     type: azure-swarm:Environment
     properties:
-      defaultsVersion: 3
       operatorNetworks: [203.0.113.0/24]  # SSH is allowed from these networks only.
       applications: {web: compose.yaml}
       publicPorts: ["80"]

@@ -7,8 +7,8 @@ import shlex
 from collections.abc import Iterator
 
 from azure_swarm import sites
-from azure_swarm.boot import container_logs
 from azure_swarm.components.swarm.sites import built_in
+from azure_swarm.engine_api import journal
 from tests import waiting
 from tests.bench import commands
 from tests.bench.bench import Bench
@@ -79,7 +79,7 @@ def measure_disk(scene: Scene) -> list[Result]:
         sizes.append(with_requests.measure_journal(scene.env))
     assert sizes != sorted(sizes), "The journal has deleted nothing."
 
-    count = f"journalctl --namespace {container_logs.REQUESTS} --output cat | wc -l"
+    count = f"journalctl --namespace {journal.REQUESTS} --output cat | wc -l"
     kept = int(with_requests.run_on_host(scene.env, count))
     what = f"the request log's largest size during {sent:,} requests, of which it kept {kept:,}"
     used = Figure(what, [max(sizes) / 1e6], "MB")

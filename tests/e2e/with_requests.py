@@ -7,11 +7,11 @@ import pathlib
 import re
 import shutil
 
-from azure_swarm.boot import container_logs
+from azure_swarm.engine_api import journal
 from tests.e2e import environment
 
 SITE = "notes.test-site.org"
-JOURNAL = f"systemd-journald@{container_logs.REQUESTS}.service"
+JOURNAL = f"systemd-journald@{journal.REQUESTS}.service"
 
 
 @contextlib.contextmanager
@@ -57,7 +57,7 @@ def flood(env, seconds, port=80):
 
 def measure_journal(env):
     """Return the bytes that the request log takes on the host's disk."""
-    folder = f"/var/log/journal/*.{container_logs.REQUESTS}"
+    folder = f"/var/log/journal/*.{journal.REQUESTS}"
     return int(run_on_host(env, f"du -s --block-size=1 {folder}").split()[0])
 
 

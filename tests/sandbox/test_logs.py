@@ -13,9 +13,9 @@ import pytest
 import yaml
 
 from azure_swarm import boot, ssh
-from azure_swarm.boot import container_logs, upkeep
+from azure_swarm.boot import upkeep
 from azure_swarm.cli.commands import logs
-from azure_swarm.components.swarm.services import log_retention
+from azure_swarm.engine_api import journal
 from azure_swarm.operate import connections
 from azure_swarm.operate.logs import host_logs
 from tests import checkout
@@ -72,7 +72,10 @@ def network(azure):
 
 def create(host, name, script, *options, driver=None):
     """Create a service with our log driver, or with the `logging` of a compose file."""
-    driver = driver or {"Name": "syslog", "Options": log_retention.OPTIONS}
+    driver = driver or {
+        "Name": "syslog",
+        "Options": journal.make_driver_options(journal.CONTAINERS),
+    }
     words = [
         "docker",
         "service",
@@ -195,9 +198,9 @@ def test_the_journal_is_capped_and_works_after_a_reboot(host):
 
 
 def test_a_log_that_has_ended_still_expires(host):
-    namespace = container_logs.REQUESTS
+    namespace = journal.REQUESTS
     unit = f"swarm-expire-logs@{namespace}"
-    socket = container_logs.get_socket(namespace)
+    socket = journal.get_socket(namespace)
     host.run(f"logger --socket {socket} --tag sites_proxy.1.a last request")
     wait_for(lambda: read(host, "sites_proxy") == ["last request"], 30, "it is stored")
 
@@ -240,7 +243,7 @@ def test_a_burst_is_not_rate_limited(host):
 
 
 def test_more_removed_tasks_than_one_batch_are_read(host):
-    send = f"logger --socket {container_logs.get_socket(container_logs.CONTAINERS)} --tag shop_many.1.$n $n"
+    send = f"logger --socket {journal.get_socket(journal.CONTAINERS)} --tag shop_many.1.$n $n"
     host.run(f"for n in $(seq 450); do {send}; done")
 
     wait_for(lambda: len(read(host, "many")) == 450, 30, "all are read")

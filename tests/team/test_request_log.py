@@ -5,7 +5,7 @@ import base64
 import pytest
 import yaml
 
-from azure_swarm.boot import container_logs
+from azure_swarm.engine_api import journal
 from tests.team.lab import FAST
 
 LABELS = {
@@ -24,7 +24,7 @@ def start(lab, **settings):
 
 
 def has_log(lab):
-    return container_logs.has_request_log([lab.specs()["sites_proxy"]])
+    return journal.has_request_log([lab.specs()["sites_proxy"]])
 
 
 def read_fields(lab):

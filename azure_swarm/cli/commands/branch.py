@@ -44,12 +44,7 @@ def run(stack: Stack, action: str, branch: str, backup: str, as_json: bool) -> i
 
 
 def _confirm_removal(stack: Stack, name: str) -> bool:
-    """Ask before deleting a preview environment, except in an older project's scripts."""
-    has_terminal = sys.stdin is not None and sys.stdin.isatty()
-    # A pull request with invalid settings must still be removable with `--yes`.
-    with contextlib.suppress(operate.ToolError):
-        if not has_terminal and not stack.defaults.guards_branch_removal:
-            return True
+    """Ask before deleting a preview environment."""
     # The question must not become part of the output of `--json`.
     with contextlib.redirect_stdout(sys.stderr):
         return stack.cloud.confirm(

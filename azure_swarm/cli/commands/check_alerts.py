@@ -15,9 +15,7 @@ def run(stack: Stack) -> int:
     has_monitoring = alertmanager.SERVICE in stack.require_swarm().services
     group = action_group.find_group(stack)
     if group is None and not has_monitoring:
-        advice = (
-            "Set notify, and either turn on monitoring or set defaultsVersion to 2."
-        )
+        advice = "Set notify, and deploy the stack."
         if wording.find_own_runtime():
             advice = (
                 "Declare OutageAlerts in a Python program (docs/api/components.md)."

@@ -77,6 +77,4 @@ def run(stack: Stack, as_json: bool = False) -> int:
         terminal.say(f"\n{doctor.make_text(observation, findings)}")
         if faults:
             terminal.show(f"\n{local_machine.make_text(faults)}")
-    if volume_checks.list_skipped(observation) and stack.defaults.requires_backup_check:
-        return 1
-    return 1 if findings or faults else 0
+    return 1 if findings or faults or volume_checks.list_skipped(observation) else 0

@@ -38,7 +38,7 @@ def run(stack: Stack) -> int:
     for cluster in stack.list_clusters():
         _warn_of_data_loss(cluster)
     options = [] if stack.cloud.is_real else runs.choose_unattended_options(stack)
-    if code := _choose_runner(stack).destroy(options):
+    if code := runners.Summary(stack).destroy(options):
         return code
     if not stack.cloud.is_real:
         # Without --preserve-config, Pulumi would delete the stack's settings file,
@@ -51,14 +51,6 @@ def run(stack: Stack) -> int:
         context_rm.remove(domain)
     print(f"Destroyed stack {stack.name}.")
     return 0
-
-
-def _choose_runner(stack: Stack) -> runners.Runner:
-    try:
-        return runners.choose(stack, verbose=False, summary=False, as_json=False)
-    except operate.ToolError:
-        # A stack with invalid settings must still be removable.
-        return runners.Verbose(stack)
 
 
 def _warn_of_data_loss(stack: Stack) -> None:

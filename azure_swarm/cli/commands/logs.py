@@ -9,7 +9,6 @@ import re
 from collections.abc import Callable, Sequence
 
 from azure_swarm import operate
-from azure_swarm.operate import terminal
 from azure_swarm.operate.access import personal_logins
 from azure_swarm.operate.logs import entries, prefixes, service_logs
 from azure_swarm.operate.stacks import Stack
@@ -54,9 +53,7 @@ def run(
             return lambda entry: json.dumps(entry._asdict())
         if no_log_prefix:
             return lambda entry: entry.text
-        rules = stack.readable_defaults
-        is_short = terminal.is_interactive() or rules.shortens_log_prefixes
-        if is_short and not timestamps:
+        if not timestamps:
             return prefixes.ShortLines(stack.public.swarm.services, selected).make
         return prefixes.make_full_line
 

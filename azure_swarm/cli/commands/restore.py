@@ -205,7 +205,7 @@ async def _find_origin(
 def _choose(
     stack: Stack, found: Sequence[snapshots.Snapshot], source: str, volume: str
 ) -> snapshots.Snapshot:
-    """Return the snapshot named `source`, or the project's default if no name is given."""
+    """Return the snapshot named `source`, or else the newest backup."""
     if not found:
         raise operate.ToolError("There is no backup to restore.")
     chosen = backups.choose(found, source) if source else found[0]
@@ -217,21 +217,13 @@ def _choose(
         f"The newest snapshot, {chosen.name}, was taken automatically before an "
         "update, and may already contain the damage."
     )
-    if stack.defaults.prefers_backups:
-        advice = (
-            f"To restore that snapshot, add {stack.hints.option('FROM', chosen.name)}."
-        )
-        if backups.is_before_volume(stack, chosen, volume):
-            advice = backups.advise_old_name(stack, chosen, volume)
-        if newest is None:
-            raise operate.ToolError(f"There is no backup. {risk} {advice}")
-        terminal.log(f"{risk} {advice}")
-        return newest
-    if newest and not backups.is_before_volume(stack, newest, volume):
-        terminal.log(
-            f"{risk} {stack.hints.option('FROM', newest.name)} is the newest backup."
-        )
-    return chosen
+    advice = f"To restore that snapshot, add {stack.hints.option('FROM', chosen.name)}."
+    if backups.is_before_volume(stack, chosen, volume):
+        advice = backups.advise_old_name(stack, chosen, volume)
+    if newest is None:
+        raise operate.ToolError(f"There is no backup. {risk} {advice}")
+    terminal.log(f"{risk} {advice}")
+    return newest
 
 
 def _refuse_protected(stack: Stack, origin: _Origin, source: str) -> None:

@@ -19,7 +19,7 @@ _APPLICATION = Option(
 )
 _OUTPUT_OPTIONS = (
     Switch("--verbose", "show Pulumi's own output", short="-v"),
-    Switch("--summary", "show a summary instead; the default from defaultsVersion 2"),
+    Switch("--summary", "show a summary, which is the default"),
 )
 
 COMMANDS = {

@@ -92,7 +92,6 @@ class Checkout:
             )
         (served,) = state.list_ours(self._stack.export, "Sites")
         engines = [NodeFacts(node).engine_version for node in nodes]
-        rules = self._stack.defaults
         recorded = state.read_image_volumes(self._stack.export, "images")
         try:
             branch = isolation.read(
@@ -105,7 +104,6 @@ class Checkout:
                 trusted_proxies=self._read("trustedProxies") or (),
                 engine=min(int(each.partition(".")[0]) for each in engines if each),
                 stored=env_settings.decode(self._stack, self._decrypted),
-                defaults_version=rules.version,
                 stack_specs=self._stack.swarm.services,
                 images=image_volumes.Access(recorded=recorded),
             )
@@ -114,8 +112,7 @@ class Checkout:
                 applications.refuse_tags(models)
             checks.refuse_unplaceable(models, nodes)
             if self._stack.cloud.is_real:
-                for warning in untracked_files.check(branch.projects, rules):
-                    terminal.log(warning)
+                untracked_files.refuse(branch.projects)
             return branch
         except (compose.ComposeError, inputs.ComponentError) as error:
             raise operate.ToolError(str(error)) from error
@@ -155,10 +152,7 @@ class Checkout:
                     lambda: program.declare(branch, place),
                     opts=_make_workspace(folder),
                 )
-                if stack.defaults.shows_summary:
-                    _update_with_summary(run)
-                else:
-                    run.up(on_output=terminal.log, on_error=terminal.log, color="never")
+                _update_with_summary(run)
             except automation.CommandError as error:
                 logs = stack.hints.make("logs", SERVICE=f"{branch.name}_SERVICE")
                 raise operate.ToolError(

@@ -21,8 +21,6 @@ class Failure:
     error: str
     advice: str
     """How to roll back; empty if that is not possible."""
-    fails_command: bool
-    """Whether the command exits with 1, which it does from `defaultsVersion` 3."""
 
 
 def examine(
@@ -37,13 +35,8 @@ def examine(
         if name not in entries or entries[name]["urn"] not in changed:
             continue
         if tasks := replica_checks.list_failed_tasks(seen, service):
-            failure = Failure(
-                _describe(stack, name, tasks),
-                _suggest_rollback(stack, seen, service["Spec"]),
-                # Only the state shows the `defaults_version` of a custom program.
-                fails_command="watchSeconds" in entries[name]["inputs"],
-            )
-            failures.append(failure)
+            advice = _suggest_rollback(stack, seen, service["Spec"])
+            failures.append(Failure(_describe(stack, name, tasks), advice))
     return failures
 
 

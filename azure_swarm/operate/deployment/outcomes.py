@@ -85,7 +85,7 @@ def _conclude_update(stack: Stack, report: pulumi_cli.Report) -> list[str]:
         is_serving &= deployed.is_serving(seen)
         failures += failing_services.examine(cluster, seen, report)
 
-    errors = [failure.error for failure in failures if failure.fails_command]
+    errors = [failure.error for failure in failures]
     if not is_serving:
         errors.insert(0, _URL_FAILS.format("update"))
         terminal.say(errors[0])

@@ -47,9 +47,9 @@ def choose_unattended_options(stack: Stack) -> list[str]:
 
 def record_backend(stack: Stack) -> None:
     """Record an Azure stack's state backend in the project, so other clones can find the state."""
-    # Invalid settings must not fail a command that has already succeeded.
+    # A file that cannot be edited must not fail a command that has already succeeded.
     with contextlib.suppress(operate.ToolError):
-        if stack.cloud.is_real and stack.defaults.guards_backend:
+        if stack.cloud.is_real:
             backends.record(stack.project)
 
 
@@ -92,16 +92,12 @@ def _confirm_creation(stack: Stack) -> None:
     init = make_init_command(stack)
     advice = f"{backends.ADVICE} To create a new stack, run '{init}'."
     file = stack.project.find_settings_file(stack.name)
-    is_guarded = file.exists() and stack.defaults.guards_backend
-    if is_guarded and was_created(stack):
+    if was_created(stack):
         raise operate.ToolError(
             f"{absence} {file.name} shows that it was created before. {advice}"
         )
 
     terminal.log(absence)
-    if not is_guarded and not sys.stdin.isatty():
-        # Scripts of older projects rely on a preview that creates the stack.
-        return
     # The command may print JSON on stdout.
     with contextlib.redirect_stdout(sys.stderr), contextlib.suppress(operate.ToolError):
         if stack.cloud.confirm("Create it?"):

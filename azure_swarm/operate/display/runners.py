@@ -109,7 +109,7 @@ Runner = Verbose | Summary
 
 
 def choose(stack: Stack, *, verbose: bool, summary: bool, as_json: bool) -> Runner:
-    """Return the runner that the options or the project's defaults select."""
+    """Return the runner that the options select."""
     if verbose and (summary or as_json):
         option = stack.hints.option
         other = option("JSON" if as_json else "SUMMARY", True)
@@ -117,9 +117,7 @@ def choose(stack: Stack, *, verbose: bool, summary: bool, as_json: bool) -> Runn
             f"{option('VERBOSE', True)} cannot be combined with {other}. "
             "Use only one of them."
         )
-    if summary or as_json or (stack.defaults.shows_summary and not verbose):
-        return Summary(stack)
-    return Verbose(stack)
+    return Verbose(stack) if verbose else Summary(stack)
 
 
 def redirect_text(*, as_json: bool) -> contextlib.AbstractContextManager[object]:

@@ -181,9 +181,7 @@ def list_recent_upgrades(observation: Observation) -> list[str]:
     return [
         name
         for name, report in observation.reports.items()
-        if observation.rules.tolerates_recent_upgrades
-        and report.restart == "pending"
-        and report.pending_seconds < _LONGEST_PENDING
+        if report.restart == "pending" and report.pending_seconds < _LONGEST_PENDING
     ]
 
 

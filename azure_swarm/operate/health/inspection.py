@@ -161,7 +161,6 @@ def _read_state(stack: Stack, stopped: power.Stopped) -> Observation:
         compose_files=settings_files.list_applications(
             stack.name, stack.project.folder
         ),
-        rules=stack.readable_defaults,
         now=time.time(),
     )
 

@@ -12,7 +12,7 @@ import statistics
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import arm, defaults, hints
+from azure_swarm import arm, hints
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import (
     Service,
@@ -388,8 +388,6 @@ class Observation:
     """The compose files, by application."""
     resources: Sequence[arm.Resource] = ()
     """The resources in Pulumi's state."""
-    rules: defaults.Defaults = dataclasses.field(default_factory=defaults.Defaults)
-    """The behaviour that the stack's `defaultsVersion` selects."""
     last_backup: LastBackup | None = None
     now: float = 0
 
@@ -555,7 +553,7 @@ def _compare_services(desired: state.DesiredSwarm, swarm: Swarm) -> list[Drift]:
         if name in desired.incomplete or automation.is_ended(running[name]):
             continue
 
-        spec = comparison.defer_keepalive(spec, running[name])
+        spec = comparison.defer_defaults(spec, running[name])
         if name == routing.SERVICE:
             # Interim routes are our own change.
             container = {

@@ -9,7 +9,7 @@ import shlex
 from collections.abc import AsyncGenerator, Callable, Iterator, Sequence
 
 from azure_swarm.boot import container_logs
-from azure_swarm.engine_api import ApiObject, routing
+from azure_swarm.engine_api import ApiObject, journal, routing
 from azure_swarm.operate import terminal
 from azure_swarm.operate.logs import entries
 from azure_swarm.providers import kit
@@ -106,7 +106,7 @@ class HostLogs:
 
             # Docker has only the latest lines of a request log, and continues after the journal.
             if re.match(selection.pattern, f"{routing.PROXY}."):
-                await self._read_journal(container_logs.REQUESTS, selection, [], use)
+                await self._read_journal(journal.REQUESTS, selection, [], use)
 
             readings = (self._read_container(name, selection, use) for name in names)
             skipped = [
@@ -116,7 +116,7 @@ class HostLogs:
                 )
                 if has_ended or entries.name_task(name) in self._latest
             ]
-            await self._read_journal(container_logs.CONTAINERS, selection, skipped, use)
+            await self._read_journal(journal.CONTAINERS, selection, skipped, use)
 
     async def follow(
         self, selection: Selection, use: Use, group: asyncio.TaskGroup
@@ -257,7 +257,7 @@ class HostLogs:
 def _make_listing(namespace: str) -> str:
     """Return the commands that list the containers with entries in a journal namespace."""
     return _LIST_JOURNAL.format(
-        socket=container_logs.get_socket(namespace),
+        socket=journal.get_socket(namespace),
         journal=_JOURNAL.format(namespace=namespace),
     )
 

@@ -48,9 +48,7 @@ def make_promotion(
         if databases.is_database({**specs[name], "Name": name})
     }
     digests = _list_digests(source_record, release, database_images)
-    pulled = {}
-    if stack.defaults.pins_tags:
-        pulled = _list_pulled(source_record, release, database_images)
+    pulled = _list_pulled(source_record, release, database_images)
     untested = list_untested(written, release)
     codes = _index_codes(source_record)
     root = stack.project.folder.resolve()

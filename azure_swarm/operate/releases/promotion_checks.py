@@ -70,8 +70,7 @@ def check_files(
 ) -> Iterator[str]:
     """Raise a `ToolError` if the checkout would give a stack other files than a release has.
 
-    With `use_checkout`, or with older defaults, yield warnings instead. `stored` is the record of
-    the source stack.
+    With `use_checkout`, yield warnings instead. `stored` is the record of the source stack.
     """
     root = stack.project.folder.resolve()
     for name in sorted(projects.keys() & release.applications.keys()):
@@ -83,7 +82,7 @@ def check_files(
             f"These files of {name} have changed since release {release.number}: "
             f"{', '.join(file_changes.show(changes[0], root))}."
         )
-        if use_checkout or not stack.defaults.keeps_deployed_files:
+        if use_checkout:
             yield f"{fact} Check that their ports, commands and migrations suit its code."
             continue
         restore = file_changes.advise_restoring(tested[0], changes[0], root)

@@ -724,9 +724,8 @@ class ServiceArgs(TypedDict):
     mounts. If set, the application's unlisted services that write to this data are stopped before this service first
     writes to it."""
     watch_seconds: NotRequired[pulumi.Input[int | None]]
-    """For how many seconds each task of a new version is watched. If it crashes in that time, an update fails. With any
-    value, including 0, `azure-swarm up` also fails if it has changed the service and its verdict finds failing tasks.
-    Changing this input does not cause an update."""
+    """For how many seconds each task of a new version is watched. If it crashes in that time, an update fails. Changing
+    this input does not cause an update."""
     timeout_seconds: NotRequired[pulumi.Input[int | None]]
     """How many seconds the tasks may make no progress, in addition to the delays that the spec configures. If set, the
     `custom_timeouts` resource option limits the total wait instead. Default 600."""

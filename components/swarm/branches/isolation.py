@@ -6,15 +6,15 @@ import urllib.parse
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import compose, defaults, sites
+from azure_swarm import compose, sites
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm import applications, compose_stack
 from azure_swarm.components.swarm.branches import checks
 from azure_swarm.components.swarm.services import log_retention, update_order
 from azure_swarm.components.swarm.sites import built_in
-from azure_swarm.components.swarm.variables import env_values, secret_values
+from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.components.swarm.volumes import image_volumes
-from azure_swarm.compose import aliases, env_sources, errors
+from azure_swarm.compose import aliases, env_files, env_sources, errors
 from azure_swarm.compose.model import LocalPath
 from azure_swarm.engine_api import ApiObject, Service, automation, disk, names
 from azure_swarm.releases import record, updates
@@ -75,7 +75,6 @@ def read(
     trusted_proxies: Collection[str] = (),
     engine: int | None = None,
     stored: env_sources.StoredFiles | None = None,
-    defaults_version: int = defaults.OLDEST,
     stack_specs: Mapping[str, ApiObject] | None = None,
     images: image_volumes.Access | None = None,
 ) -> Branch:
@@ -89,7 +88,6 @@ def read(
         {**variables, "BRANCH_PREFIX": f"{name}."}
     )
     projects: list[compose.Project] = []
-    rules = defaults.Defaults(defaults_version)
     originals = {}
 
     def load(application: str, values: Mapping[str, str]) -> compose.Project:
@@ -102,9 +100,8 @@ def read(
             allow_outside=allow_outside,
             secrets=secrets,
             stored=stored,
-            rules=rules,
         )
-        env_values.apply_variables(project, rules)
+        env_files.override(project, values)
         return project
 
     for application in paths:
@@ -164,7 +161,7 @@ def read(
     # The stack's own preview warns of the labels that have no effect.
     update_order.apply_consents(models, hosts=())
     update = updates.Update(record.Record())
-    applications.apply_defaults(rules, projects, models, (), engine, update)
+    applications.apply_defaults(projects, models, (), engine, update)
     # This depends on the deployed stack, because a preview environment cannot prepare hosts.
     if log_retention.is_in_use((stack_specs or {}).values()):
         log_retention.set_driver(models)

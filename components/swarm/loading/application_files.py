@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 
 import pulumi
 
-from azure_swarm import compose, defaults, hints, wording
+from azure_swarm import compose, hints, wording
 from azure_swarm.components import inputs, stack_hints
 from azure_swarm.compose import env_sources, file_trees
 from azure_swarm.migrations import format_4
@@ -27,16 +27,13 @@ Paths = Mapping[str, Sequence[str]]
 """The compose files of each application."""
 
 
-def choose_applications(
-    listed: Paths, update: updates.Update, rules: defaults.Defaults
-) -> Paths:
+def choose_applications(listed: Paths, update: updates.Update) -> Paths:
     """Return the applications to deploy. If the update releases nothing, their list stays too.
 
     An application that is no longer listed has no paths, so it is read from its deployed files.
     """
     stored = update.record
-    keeps_list = update.releases_nothing and rules.keeps_deployed_files
-    if update.request.application or not (keeps_list and stored.files):
+    if update.request.application or not (update.releases_nothing and stored.files):
         return listed
 
     chosen = dict(listed)
@@ -86,12 +83,10 @@ class ApplicationFiles:
         name: str,
         paths: Sequence[str],
         update: updates.Update,
-        rules: defaults.Defaults,
         env_files: Mapping[str, str] | None,
     ) -> None:
         self._name = name
         self._update = update
-        self._rules = rules
         self._env_files = env_files
         self._here = pathlib.Path.cwd()
         self._deployed = update.record.files.get(name)
@@ -114,7 +109,7 @@ class ApplicationFiles:
         imported = [one for one in changed if pathlib.Path(one) in self.stored]
         edited = [one for one in changed if one not in imported]
         if deployed.is_mixed:
-            self._report_mixture(deployed.origin, edited)
+            self._refuse_mixture(deployed.origin, edited)
             return
         if not deployed.origin.files:
             self._warn_of_unknown()
@@ -123,9 +118,9 @@ class ApplicationFiles:
         named = list(map(os.path.relpath, self.listed))
         if named != list(deployed.named):
             edited = sorted({*edited, *({*named} ^ {*deployed.named} or named)})
-        if not (deployed.archive and self._rules.keeps_deployed_files):
+        if not deployed.archive:
             cause = f"they have more than {deployed_files.MOST_MIB} MiB"
-            self._report_edits(deployed.origin, edited, cause)
+            self._refuse_edits(deployed.origin, edited, cause)
             return
 
         # An env file that was committed since must not be read from the checkout.
@@ -153,8 +148,7 @@ class ApplicationFiles:
 
         With `image: app:${VERSION}`, a setting selects code, and must wait like a compose file.
         """
-        is_kept = self._update.releases_nothing and self._rules.keeps_deployed_files
-        if not (self._deployed and is_kept):
+        if not (self._deployed and self._update.releases_nothing):
             return
 
         services = project.services
@@ -181,12 +175,12 @@ class ApplicationFiles:
         if edited is None:
             self._warn_of_unknown()
         else:
-            self._report_edits(origin, edited, "their last update did not record them")
+            self._refuse_edits(origin, edited, "their last update did not record them")
 
-    def _report_edits(
+    def _refuse_edits(
         self, origin: origins.Origin, edited: Sequence[str], cause: str
     ) -> None:
-        """Refuse edits that cannot wait because of a `cause`. With older defaults, warn."""
+        """Refuse edits that cannot wait because of a `cause`."""
         if not edited:
             return
         fact = (
@@ -194,20 +188,14 @@ class ApplicationFiles:
             f"in {', '.join(file_changes.show(edited, self._here))}."
         )
         restore = file_changes.advise_restoring(origin, edited, self._here)
-        if self._rules.keeps_deployed_files:
-            raise inputs.ComponentError(
-                f"{fact} The deployed files are not stored, because {cause}. To change only "
-                f"settings, first {restore}. To deploy these edits with the running images, "
-                f"{self.advise_using_checkout()}."
-            )
-        pulumi.warn(
-            f"{fact} This update deploys these edits with the running images. To change only "
-            f"settings, first {restore}. With {wording.spell(defaults.SETTING)} 3, such edits "
-            "wait for their release."
+        raise inputs.ComponentError(
+            f"{fact} The deployed files are not stored, because {cause}. To change only "
+            f"settings, first {restore}. To deploy these edits with the running images, "
+            f"{self.advise_using_checkout()}."
         )
 
-    def _report_mixture(self, origin: origins.Origin, edited: Sequence[str]) -> None:
-        """Let the user choose the files, because no set suits all services. Older defaults warn."""
+    def _refuse_mixture(self, origin: origins.Origin, edited: Sequence[str]) -> None:
+        """Let the user choose the files, because no set suits all services."""
         text = (
             f"An unfinished update has changed only some services of application '{self._name}', "
             "so no set of its files suits all of them."
@@ -215,11 +203,6 @@ class ApplicationFiles:
         if edited:
             restore = file_changes.advise_restoring(origin, edited, self._here)
             text += f" For the files from before that update, first {restore}."
-        if not self._rules.keeps_deployed_files:
-            pulumi.warn(
-                f"{text} This update deploys the checkout's files with the running images."
-            )
-            return
         raise inputs.ComponentError(
             f"{text} To deploy the checkout's files with the running images, "
             f"{self.advise_using_checkout()}, and check its preview."
@@ -237,12 +220,11 @@ class ApplicationFiles:
             )
 
     def _warn_of_unknown(self) -> None:
-        if self._rules.keeps_deployed_files:
-            pulumi.warn(
-                f"The deployed files of application '{self._name}' are unknown, so this update "
-                "deploys the checkout's compose files and mounted files with the running "
-                "images. Check that the preview changes only what you expect."
-            )
+        pulumi.warn(
+            f"The deployed files of application '{self._name}' are unknown, so this update "
+            "deploys the checkout's compose files and mounted files with the running "
+            "images. Check that the preview changes only what you expect."
+        )
 
     def advise_using_checkout(self) -> str:
         """Return a clause on how to repeat this update with the checkout's files."""

@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping, Sequence
 
 import pulumi
 
-from azure_swarm import compose, defaults
+from azure_swarm import compose
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.components.swarm.loading import (
@@ -14,7 +14,7 @@ from azure_swarm.components.swarm.loading import (
     moved_settings,
 )
 from azure_swarm.components.swarm.variables import env_values, secret_values
-from azure_swarm.compose import env_sources, interpolation
+from azure_swarm.compose import env_files, env_sources, interpolation
 from azure_swarm.releases import deployed_files
 
 
@@ -40,11 +40,9 @@ class Loader:
         self,
         files: Mapping[str, application_files.ApplicationFiles],
         settings: Settings,
-        rules: defaults.Defaults,
     ) -> None:
         self._files = files
         self._settings = settings
-        self._rules = rules
         self._environments: list[interpolation.Variables] = []
         self._needs: dict[str, moved_settings.Needs] = {}
         # The checkout's projects, whose settings may already be there; None if one cannot load.
@@ -56,7 +54,7 @@ class Loader:
             project, self._needs[name] = self._load(name, own.paths, own.stored)
             own.check_unrecorded(project)
             own.keep_tags(project)
-            env_values.apply_variables(project, rules)
+            env_files.override(project, project.given.environment)
             env_values.report_unread(project)
             self.projects.append(project)
             if own.waiting:
@@ -76,7 +74,6 @@ class Loader:
             secrets=settings.secrets,
             stored=stored,
             replicas=settings.replicas,
-            rules=self._rules,
         )
         return project, moved_settings.read_needs(project, environment)
 

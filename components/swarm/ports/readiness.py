@@ -8,7 +8,7 @@ depends on the previous state; see docs/adr/draining.md.
 import dataclasses
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from azure_swarm import compose, defaults, sites
+from azure_swarm import compose, sites
 from azure_swarm.components import inputs, last_update, validators
 from azure_swarm.components.swarm.ports import forwarding
 from azure_swarm.engine_api import Service
@@ -57,7 +57,6 @@ def make_plan(
     models: Mapping[str, compose.StackSpec],
     tcp_ports: Collection[int],
     balancer: str,
-    rules: defaults.Defaults,
 ) -> Plan:
     """Plan the hosts' readiness paths for the ports that a load balancer forwards."""
     first = {}
@@ -69,8 +68,7 @@ def make_plan(
         else:
             new.append(paths)
         # A proxy responds with 404 until it has loaded its routes.
-        is_proxy = paths.application == sites.APPLICATION
-        if is_proxy or not rules.tolerates_missing_ready_paths:
+        if paths.application == sites.APPLICATION:
             required += paths.make_lines("required")
 
     # A removed path must stop being required at once, so this fragment is never deleted.

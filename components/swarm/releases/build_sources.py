@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 import pulumi
 
-from azure_swarm import compose, defaults
+from azure_swarm import compose
 from azure_swarm.components import inputs, stack_hints
 from azure_swarm.components.registry import (
     build_context,
@@ -33,9 +33,7 @@ _SHOWN_PATHS = 3
 class BuildSources:
     """The files of one service's build on this machine."""
 
-    def __init__(
-        self, model: compose.StackSpec, service: str, rules: defaults.Defaults
-    ) -> None:
+    def __init__(self, model: compose.StackSpec, service: str) -> None:
         self._model = model
         self._build = model.builds[service]
         self._context = self._build.context.resolve()
@@ -46,9 +44,9 @@ class BuildSources:
         # A mere doubt does not justify a refusal.
         self._copied = {"."} if self._has_triggers else self._reads.paths
         self.hashed_paths: set[str] | None = None
-        """The paths that decide whether the image is built again; None before version 3."""
+        """The paths that decide whether the image is built again; None for all of them."""
         # The release record does not have our own images, so a new hash would restart them.
-        if rules.hashes_only_read_files and model.name not in record.BUILT_IN:
+        if model.name not in record.BUILT_IN:
             self.hashed_paths = self._reads.list_relevant(has_triggers)
 
     @functools.cached_property

@@ -300,7 +300,7 @@ class ServiceImages:
     def _build(self, service: str) -> Requested:
         """Build the image of a service, unless the user keeps the running images."""
         name = self._make_name(service)
-        files = build_sources.BuildSources(self._model, service, self._cluster.defaults)
+        files = build_sources.BuildSources(self._model, service)
         repository = names.make_repository(self._name, service)
         args = files.make_args(self._args["registry"], repository)
         if self._cluster.platform:

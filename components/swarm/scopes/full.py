@@ -5,7 +5,6 @@ from typing import Any
 
 import pulumi
 
-from azure_swarm import defaults
 from azure_swarm.components import last_update, notes, options
 from azure_swarm.components.swarm import applications, swarm_cluster
 from azure_swarm.components.swarm.ports import (
@@ -70,10 +69,7 @@ class FullUpdate:
             notes.report_once(note)
         for warning in (*planned.warnings, *exposed.list_warnings()):
             pulumi.warn(warning)
-        rules = defaults.Defaults(self._args.get("defaults_version", defaults.OLDEST))
-        return planned, readiness.make_plan(
-            parsed.models, planned.tcp_ports, balancer, rules
-        )
+        return planned, readiness.make_plan(parsed.models, planned.tcp_ports, balancer)
 
     def check_hosts(self, names: Sequence[str]) -> None:
         """Accept any hosts, because this update creates the missing ones."""

@@ -13,7 +13,7 @@ from azure_swarm.components.swarm import applications, compose_stack
 from azure_swarm.components.swarm.ports import forwarding, readiness
 from azure_swarm.compose import secret_texts
 from azure_swarm.engine_api import Service, automation, mounts
-from azure_swarm.migrations import format_4
+from azure_swarm.migrations import format_4, older_defaults
 from azure_swarm.releases import baselines, record, updates, versions
 from azure_swarm.sites import routes
 
@@ -22,6 +22,7 @@ _APPLICATION_SETTINGS = {
     "allow_data_loss",
     "allow_outside",
     "applications",
+    "defaults_version",
     "env_files",
     "image_digests",
     "mirrored_images",
@@ -31,7 +32,6 @@ _APPLICATION_SETTINGS = {
     "variables",
 }
 _HOST_SETTINGS = {
-    "defaults version",
     "host options",
     "hosts",
     "registry options",
@@ -76,7 +76,9 @@ def upgrade_baseline(
     baseline = update.record.baseline
     if not baseline:
         return update
-    hashes = dict(baseline.settings)
+    hashes = older_defaults.upgrade_settings(
+        baseline.settings, update.record.deployed_with
+    )
     for name, value in _select_shared(settings).items():
         if format_4.has_setting(hashes.get(name), value):
             hashes[name] = _hash(value, {})

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 
 import pulumi
 
-from azure_swarm import compose, defaults, failures, wording
+from azure_swarm import compose, failures
 from azure_swarm.components import last_update
 from azure_swarm.components.swarm import swarm_queries
 from azure_swarm.engine_api import Service, automation, homes, one_off_jobs
@@ -38,10 +38,10 @@ class Hostnames:
         )
         self.by_service: dict[str, pulumi.Output[str]] = {}
         """The chosen hostnames, by the service's name in the compose file."""
-        chooses = cluster.defaults.keeps_hostnames and model.name not in record.BUILT_IN
+        chooses = model.name not in record.BUILT_IN
         for key, spec in model.services.items():
             may_choose = chooses and not one_off_jobs.may_be_job(Service(spec))
-            # The files depend on a recorded name, so it also stays with an older version.
+            # The files depend on a recorded name, so it also stays if the service may be a job.
             if (may_choose or key in self._recorded) and _needs_name(Service(spec)):
                 name = self._recorded.get(key) or self._choose(spec["Name"])
                 self.by_service[key] = pulumi.Output.from_input(name)
@@ -74,16 +74,15 @@ class Hostnames:
         if hostname := found.get("ofSpec"):
             return str(hostname)
 
-        cause = f"With {wording.spell(defaults.SETTING)} 3, service '{name}'"
         if hostname := found.get("ofContainer"):
             pulumi.warn(
-                f"{cause} keeps its current hostname {hostname} from now on. This "
+                f"Service '{name}' keeps its current hostname {hostname} from now on. This "
                 "restarts it once, with downtime unless it starts its new task first."
             )
             return str(hostname)
         if has_run:
             pulumi.warn(
-                f"{cause} gets a fixed hostname, but its current hostname could not be read. "
+                f"Service '{name}' gets a fixed hostname, but its current one could not be read. "
                 "With a new name, a program such as RabbitMQ no longer finds its files. To "
                 "prevent that, set 'hostname' in its compose file to the name that they have."
             )

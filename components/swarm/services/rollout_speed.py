@@ -5,18 +5,16 @@ interval. Swarm also replaces only one task at a time.
 """
 
 import math
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
-import pulumi
-
-from azure_swarm import compose, defaults, wording
+from azure_swarm import compose
 from azure_swarm.components import last_update
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm.services import placement, update_order
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import Service
-from azure_swarm.releases import record, updates
+from azure_swarm.releases import updates
 
 _SECOND = 10**9
 _ENGINE_TIMINGS = {"Interval": 30 * _SECOND, "Timeout": 30 * _SECOND, "StartPeriod": 0}
@@ -28,8 +26,8 @@ def probe_starting_tasks(
     models: Mapping[str, compose.StackSpec],
     engine: int | None,
     update: updates.Update,
-) -> list[str]:
-    """Probe starting tasks every second, and list the names of the services that this changes.
+) -> None:
+    """Probe starting tasks every second.
 
     `engine` is the hosts' major Docker version, or None if their image does not determine it.
     In that case the previous state decides, so the first deployment has no start interval.
@@ -38,8 +36,7 @@ def probe_starting_tasks(
     restart it with downtime.
     """
     if not has_start_interval(engine or last_update.find_oldest_engine()):
-        return []
-    names = []
+        return
     for model in models.values():
         for key in _list_checked_web_services(model):
             spec = model.services[key]
@@ -58,31 +55,11 @@ def probe_starting_tasks(
             if is_inherited and may_be_older:
                 period = max(period, deployed_period)
             spec.update(_add_start_interval(Service(spec), period))
-            names.append(spec["Name"])
-    return names
 
 
 def has_start_interval(engine: int | None) -> bool:
     """True if a major Docker version is known to support a health check's start interval."""
     return engine is not None and engine >= _FIRST_ENGINE_WITH_START_INTERVAL
-
-
-def warn_of_restarts(names: Collection[str], stored: record.Record) -> None:
-    """Name the given services that the previous state has without a start interval.
-
-    A rollback that has restored a service's health check keeps that check unchanged.
-    """
-    restarting = [
-        name
-        for name in names
-        if _runs_without_start_interval(name) and not stored.restores_health_check(name)
-    ]
-    if restarting:
-        pulumi.warn(
-            f"With {wording.spell(defaults.SETTING)} 3, a starting web task is probed every "
-            "second. This changes the health check, which restarts these services: "
-            f"{', '.join(restarting)}. Each new task starts before the old task stops."
-        )
 
 
 def update_several_at_once(
@@ -163,8 +140,3 @@ def _find_deployed_period(name: str) -> int:
         if check.get("StartInterval") == _SECOND:
             return int(check.get("StartPeriod", 0))
     return 0
-
-
-def _runs_without_start_interval(name: str) -> bool:
-    checks = [Service(spec).health_check for spec in last_update.list_specs(name)]
-    return any("StartInterval" not in check for check in checks)

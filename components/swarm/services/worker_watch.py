@@ -3,24 +3,18 @@
 Without a health check, a task counts as running before its application has loaded.
 """
 
-from azure_swarm import compose, defaults
+from azure_swarm import compose
 from azure_swarm.components.swarm.services import update_order
 from azure_swarm.engine_api import Service, one_off_jobs
 
 _SECONDS = 20
 
 
-def find_seconds(
-    model: compose.StackSpec,
-    key: str,
-    rules: defaults.Defaults,
-) -> int | None:
-    """Return the `watch_seconds` of a service, or None if the defaults have no watch.
+def find_seconds(model: compose.StackSpec, key: str) -> int:
+    """Return the `watch_seconds` of a service.
 
     Only built, long-running services without a health check or their own `monitor` are watched.
     """
-    if not rules.watches_workers:
-        return None
     service = Service(model.services[key])
     is_built = model.built_by.get(key, key) in model.builds
     if not is_built or one_off_jobs.is_declared(service):

@@ -15,7 +15,7 @@ from typing import Annotated, Any
 import pulumi
 import yaml
 
-from azure_swarm import compose, defaults, sites
+from azure_swarm import compose, sites
 from azure_swarm.components import inputs, last_update, notes, validators
 from azure_swarm.components.azure import dns
 from azure_swarm.components.swarm import compose_stack
@@ -101,8 +101,8 @@ class SiteOptions(inputs.Options):
     access_logs: bool | None = None
     """Whether the proxies log each request, and count the requests for `monitoring`.
 
-    By default, they do from `defaults_version` 3 on. The log contains the clients' IP
-    addresses (docs/logs.md). A change restarts the proxies.
+    By default, they do. The log contains the clients' IP addresses (docs/logs.md). A change
+    restarts the proxies.
     """
 
     def list_unused(self) -> list[str]:
@@ -122,17 +122,6 @@ class SiteOptions(inputs.Options):
         if self.sites and sites.APPLICATION in applications:
             return f"without the name {sites.APPLICATION}, which a built-in application uses"
         return None
-
-
-def apply_defaults(options: SiteOptions, rules: defaults.Defaults) -> SiteOptions:
-    """Fill in the options whose default `defaultsVersion` selects.
-
-    This compares with the previous state, to warn if the running proxies restart.
-    """
-    if not options.sites or options.access_logs is not None or not rules.logs_requests:
-        return options
-    request_log.warn_of_new_default()
-    return dataclasses.replace(options, access_logs=True)
 
 
 def make_routes(projects: list[compose.Project], options: SiteOptions) -> sites.Routes:
@@ -218,7 +207,7 @@ def read(routes: sites.Routes, options: SiteOptions) -> compose_stack.ComposeFil
     # name.
     for network in files.model.services["proxy"]["TaskTemplate"]["Networks"]:
         network.pop("Aliases")
-    if options.access_logs:
+    if options.access_logs is not False:
         request_log.prepare_service(files.model.services["proxy"])
     return files
 
@@ -260,7 +249,7 @@ def _make_traefik_file(options: SiteOptions) -> str:
         if trusted:
             entry_point["forwardedHeaders"] = {"trustedIPs": trusted}
 
-    if options.access_logs:
+    if options.access_logs is not False:
         version = options.traefik_version
         if _SANDBOX_DIRECTORY in os.environ:
             version = request_log.read_local_version(version)

@@ -5,15 +5,11 @@ import re
 import subprocess
 from typing import Any
 
-import pulumi
-
-from azure_swarm import defaults, sites, wording
-from azure_swarm.boot import container_logs
-from azure_swarm.components import last_update
-from azure_swarm.engine_api import routing
+from azure_swarm import sites, wording
+from azure_swarm.engine_api import journal
 
 _DRIVER_OPTIONS = {
-    **container_logs.make_driver_options(container_logs.REQUESTS),
+    **journal.make_driver_options(journal.REQUESTS),
     # If the journal is slow, Docker drops lines instead of stalling the requests.
     "mode": "non-blocking",
     "max-buffer-size": "4m",
@@ -100,14 +96,3 @@ def prepare_service(proxy: dict[str, Any]) -> None:
     task = proxy["TaskTemplate"]
     task["LogDriver"] = {"Name": "syslog", "Options": dict(_DRIVER_OPTIONS)}
     task["ContainerSpec"]["Env"] = list(_ENVIRONMENT)
-
-
-def warn_of_new_default() -> None:
-    """Warn if the proxies in the previous state restart to begin their request log."""
-    proxies = last_update.list_specs(routing.PROXY)
-    if proxies and not container_logs.has_request_log(proxies):
-        pulumi.warn(
-            f"With {wording.spell(defaults.SETTING)} 3, the proxies log each request with the "
-            "client's IP address (docs/logs.md). They restart once, which is downtime for a "
-            f"cluster with one host. To avoid that, set {wording.spell('accessLogs')} to false."
-        )

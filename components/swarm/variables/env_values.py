@@ -1,29 +1,13 @@
-"""How a stack's variables and env files combine, and the advice about missing files."""
+"""The messages about env files that are ignored or missing."""
 
 import contextlib
 import pathlib
 
 import pulumi
 
-from azure_swarm import compose, defaults, user_files, wording
+from azure_swarm import compose, user_files
 from azure_swarm.components import stack_hints
-from azure_swarm.compose import env_files, env_sources
-
-
-def apply_variables(project: compose.Project, rules: defaults.Defaults) -> None:
-    """Let the stack's variables override each `env_file`; in older projects, warn."""
-    variables = project.given.environment
-    if rules.overrides_env_files:
-        env_files.override(project, variables)
-        return
-    for use, name in env_files.list_conflicts(project, variables):
-        # A secret variable is a placeholder here, and may have the entry's value.
-        if project.outputs.get(name) != use.values[name]:
-            reason = (
-                f"takes {name} from {use.file.name}, and ignores variables.{name}; "
-                f"set {wording.spell(defaults.SETTING)} to 2 to use the stack's value"
-            )
-            project.warn(("services", use.service, "env_file"), reason)
+from azure_swarm.compose import env_sources
 
 
 def report_unread(project: compose.Project) -> None:

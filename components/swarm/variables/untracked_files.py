@@ -8,13 +8,13 @@ import pathlib
 import shlex
 from collections.abc import Iterator, Sequence
 
-from azure_swarm import compose, defaults, hints, lookups, wording
+from azure_swarm import compose, hints, lookups, wording
 from azure_swarm.components import inputs, stack_hints
 from azure_swarm.compose import env_sources
 
 
-def check(projects: Sequence[compose.Project], rules: defaults.Defaults) -> list[str]:
-    """Raise a `ComponentError` for untracked files; in older projects, return warnings.
+def refuse(projects: Sequence[compose.Project]) -> None:
+    """Raise a `ComponentError` for untracked files.
 
     The projects must be converted, so that mounted files are among their configs.
     """
@@ -28,9 +28,8 @@ def check(projects: Sequence[compose.Project], rules: defaults.Defaults) -> list
                 f"Application '{project.stack}' uses {env_sources.show(file)}, which git "
                 f"does not track, so the deployment depends on this machine. {advice}"
             )
-    if problems and rules.refuses_untracked_values:
+    if problems:
         raise inputs.ComponentError("\n".join(problems.values()))
-    return list(problems.values())
 
 
 def _list_inputs(project: compose.Project) -> Iterator[tuple[pathlib.Path, str]]:

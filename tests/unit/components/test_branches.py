@@ -9,7 +9,7 @@ from azure_swarm import compose
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm.branches import isolation
 from azure_swarm.components.swarm.services import log_retention
-from azure_swarm.engine_api import Service, automation, disk, names
+from azure_swarm.engine_api import Service, automation, disk, journal, names
 
 SITE = {
     "traefik.http.routers.shop.rule": "Host(`shop.acme.com`)",
@@ -289,7 +289,9 @@ def test_a_short_name_reaches_the_preview_environments_own_service(read):
     assert "mentions" not in describe_warnings(branch)
 
 
-@pytest.mark.parametrize("options", [log_retention.OPTIONS, {"max-size": "1m"}])
+@pytest.mark.parametrize(
+    "options", [journal.make_driver_options(journal.CONTAINERS), {"max-size": "1m"}]
+)
 def test_a_branch_retains_logs_only_if_the_deployed_stack_does(tmp_path, options):
     (tmp_path / "shop.yaml").write_text(yaml.safe_dump(make_file()))
     template = {"ContainerSpec": {}, "LogDriver": {"Options": options}}
@@ -304,4 +306,6 @@ def test_a_branch_retains_logs_only_if_the_deployed_stack_does(tmp_path, options
     )
 
     specs = branch.files["pr-12"].model.services.values()
-    assert log_retention.is_in_use(specs) == (options == log_retention.OPTIONS)
+    assert log_retention.is_in_use(specs) == (
+        options == journal.make_driver_options(journal.CONTAINERS)
+    )

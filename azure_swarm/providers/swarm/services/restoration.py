@@ -110,7 +110,7 @@ def has_same_tasks(wanted: ApiObject, live: ApiObject | None) -> bool:
     """True if the task templates of two services or specs have the same meaning."""
     template = Service(constraints.pin_copy(Service(wanted).source, "")).template
     live_template = Service(live).template
-    template = comparison.defer_keepalive(template, live_template)
+    template = comparison.defer_defaults(template, live_template)
     return not comparison.find_drift(template, live_template, "TaskTemplate")
 
 

@@ -120,9 +120,7 @@ class Service(kit.ResourceType):
         "watchSeconds": kit.Property(
             "integer",
             "For how many seconds each task of a new version is watched. If it crashes in "
-            "that time, an update fails. With any value, including 0, `azure-swarm up` also "
-            "fails if it has changed the service and its verdict finds failing tasks. "
-            "Changing this input does not cause an update.",
+            "that time, an update fails. Changing this input does not cause an update.",
         ),
         "timeoutSeconds": kit.Property(
             "integer",
@@ -191,8 +189,8 @@ class Service(kit.ResourceType):
         # created.
         new = automation.keep_replicas(new, old)
 
-        # A deferred sysctl is a change only if other changes restart the tasks anyway.
-        deferred = comparison.defer_keepalive(new, old)
+        # A deferred default is a change only if other changes restart the tasks anyway.
+        deferred = comparison.defer_defaults(new, old)
         in_spec = comparison.compare(old, deferred, "spec")
         spellings = [views.Service(spec).image for spec in (old, new)]
         running = state.get("image", "")
@@ -805,7 +803,7 @@ class Service(kit.ResourceType):
         return {
             "serviceId": service_id,
             "image": _mark_image(context, views.Service(service).image),
-            "spec": comparison.defer_keepalive(inputs["spec"], service["Spec"]),
+            "spec": comparison.defer_defaults(inputs["spec"], service["Spec"]),
         }
 
     async def delete(

@@ -1,0 +1,70 @@
+"""Recognizes the stacks that 0.5.0 or an earlier release deployed with older defaults.
+
+These releases had three sets of defaults, which the setting `defaultsVersion` selected. Only the
+third remains.
+"""
+
+import json
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from azure_swarm.engine_api import Service
+from azure_swarm.releases import storage, versions
+
+CURRENT = 3
+"""The value of the setting that stands for today's behaviour."""
+
+Resources = Mapping[str, Mapping[str, Any]]
+"""The `type` and the `outputs` of each resource of a stack, by URN."""
+
+_LAST_RELEASE = [0, 5, 0]
+_COMPOSE_SERVICE = "azure-swarm:components:ComposeStack$swarm:index:Service::"
+_IN_BASELINE = "defaults version"
+
+
+def may_be_deployed(resources: Resources) -> bool:
+    """True unless the state shows that all services have today's defaults."""
+    # Only version 3 has set this input.
+    has_older = any(
+        _COMPOSE_SERVICE in urn and "watchSeconds" not in resource["outputs"]
+        for urn, resource in resources.items()
+    )
+    return has_older and is_first_update(resources)
+
+
+def is_first_update(resources: Resources) -> bool:
+    """True if a swarm of the stack has had no update by a release after 0.5.0."""
+    records = [
+        json.loads(resource["outputs"].get("data", "{}"))
+        for resource in resources.values()
+        if resource["type"] == storage.TYPE
+    ]
+    releases = [record.get("deployed_with", "") for record in records]
+    return not releases or any(map(_had_setting, releases))
+
+
+def lacks_alias(deployed: Service, wanted: Service, alias: str) -> bool:
+    """True if a service restarts for the alias of its `container_name`."""
+    return alias in _list_aliases(wanted) - _list_aliases(deployed)
+
+
+def upgrade_settings(hashes: Mapping[str, str], deployed_with: str) -> dict[str, str]:
+    """Return a baseline's settings, which have an entry for the defaults only if they are older.
+
+    That entry differs from every program, so `up APPLICATION` waits for a full update.
+    """
+    upgraded = dict(hashes)
+    if upgraded.get(_IN_BASELINE) == versions.make_hash(str(CURRENT)):
+        del upgraded[_IN_BASELINE]
+    elif _had_setting(deployed_with):
+        upgraded[_IN_BASELINE] = "older"
+    return upgraded
+
+
+def _had_setting(release: str) -> bool:
+    return list(map(int, re.findall(r"\d+", release)[:3])) <= _LAST_RELEASE
+
+
+def _list_aliases(service: Service) -> set[str]:
+    return {name for network in service.networks for name in network.get("Aliases", ())}

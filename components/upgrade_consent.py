@@ -1,0 +1,92 @@
+"""Makes the first update of a stack with older defaults wait for the user's consent.
+
+The consent is the value 3 of `defaults_version`. A preview runs without it, so that the user
+sees each restart first. The result depends on the previous state.
+"""
+
+from typing import Annotated
+
+import pulumi
+
+from azure_swarm import compose, program_runs, wording
+from azure_swarm.components import inputs, last_update, stack_hints, validators
+from azure_swarm.engine_api import Service
+from azure_swarm.migrations import older_defaults
+
+_SETTING = "defaultsVersion"
+_CONSENT = older_defaults.CURRENT
+_RESTARTS = (
+    "Today's defaults can restart services once, including databases. "
+    "The preview names each restart."
+)
+
+Version = Annotated[int, validators.between(0, _CONSENT)]
+
+
+def require(version: int) -> None:
+    """Refuse an update without consent if the stack may have older defaults."""
+    refuse_removed(version)
+    if not version and older_defaults.may_be_deployed(last_update.read_by_urn()):
+        _refuse(
+            f"Stack {pulumi.get_stack()} was deployed by an earlier release of azure-swarm, "
+            f"and has not adopted version {_CONSENT} of the defaults. {_RESTARTS} {_advise()}"
+        )
+
+
+def refuse_removed(version: int) -> None:
+    """Refuse an update whose program asks for defaults that no longer exist."""
+    if version not in (0, _CONSENT):
+        _refuse(
+            f"{wording.spell(_SETTING)} must be {_CONSENT}, because the older defaults no "
+            f"longer exist; got {version}. {_RESTARTS} {_advise()}"
+        )
+
+
+def require_for_aliases(
+    project: compose.Project, model: compose.StackSpec, version: int
+) -> None:
+    """Refuse the restarts for container names, for which `read_compose_files` needs consent.
+
+    A program may have passed 3 to its swarm, but not to that function.
+    """
+    refuse_removed(version)
+    restarting = [
+        spec["Name"]
+        for key, spec in model.services.items()
+        if (alias := project.services.get(key, {}).get("container_name"))
+        for deployed in last_update.list_specs(spec["Name"])
+        if older_defaults.lacks_alias(Service(deployed), Service(spec), alias)
+    ]
+    if version or not restarting:
+        return
+    if older_defaults.is_first_update(last_update.read_by_urn()):
+        advice = _advise()
+        if wording.find_own_runtime() == "python":
+            advice = (
+                f"To agree, pass defaults_version={_CONSENT} to read_compose_files, and "
+                "repeat the update."
+            )
+        _refuse(
+            "A container_name now resolves, which restarts these services once: "
+            f"{', '.join(restarting)}. {advice}"
+        )
+
+
+def _advise() -> str:
+    command = stack_hints.make().configure(_SETTING, str(_CONSENT))
+    edit = wording.find_edit(_SETTING, _CONSENT) or f"run '{command}'"
+    return f"To agree, {edit}, and repeat the update."
+
+
+def _refuse(text: str) -> None:
+    if not pulumi.runtime.is_dry_run():
+        raise inputs.ComponentError(text)
+    # Several components may get the same value.
+    if text not in _get_shown():
+        _get_shown().add(text)
+        pulumi.warn(f"The update will be refused. {text}")
+
+
+@program_runs.once
+def _get_shown() -> set[str]:
+    return set()
