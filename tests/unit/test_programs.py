@@ -9,7 +9,6 @@ import sys
 import pytest
 
 import azure_swarm
-from azure_swarm import defaults
 from tests import components_page, goldens, manual
 
 pytestmark = pytest.mark.slow
@@ -22,7 +21,6 @@ HEADINGS = {"README.md": "## Your own program", _PAGE: "## Test it"}
 _DECLARES = (
     r"(\b|New)({0})\((?![^()]*, args\))|type: azure-swarm:(index:)?({0})\b|: ({0})Args"
 )
-_SWARM = re.compile(_DECLARES.format("Cluster|SwarmCluster|Environment|Swarm"))
 _FIREWALL = re.compile(_DECLARES.format("Cluster|Environment|Network"))
 
 
@@ -40,18 +38,13 @@ def list_samples():
                 yield str(file.relative_to(_ROOT)), text
 
 
-def list_omissions(code):
-    """List the safe inputs that a program, or the Pulumi.yaml of `stacks.main`, is missing."""
+def lacks_public_ports(code):
+    """True if a program, or the Pulumi.yaml of `stacks.main`, does not list its ports."""
     has_settings = re.search(
         r"^runtime:.*^config:.*^  applications:", code, re.M | re.S
     )
-    version = re.search(r"defaults_?version\b\D*(\d+)", code, re.IGNORECASE)
     ports = re.search(r'\b(public_?)?ports"?:(?!.*auto)', code, re.IGNORECASE)
-    is_current = version and int(version[1]) == defaults.LATEST
-    if (has_settings or _SWARM.search(code)) and not is_current:
-        yield "defaults version"
-    if (has_settings or _FIREWALL.search(code)) and not ports:
-        yield "public ports"
+    return bool(has_settings or _FIREWALL.search(code)) and not ports
 
 
 def write_program(root, document, folder):
@@ -106,13 +99,11 @@ def test_the_documented_program_passes_its_tests(document, tmp_path):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_every_program_uses_the_latest_defaults_and_lists_its_public_ports():
+def test_every_program_lists_its_public_ports():
     samples = list(list_samples())
 
-    found = {place for place, code in samples if _SWARM.search(code)}
-    omissions = [
-        (place, name) for place, code in samples for name in list_omissions(code)
-    ]
+    found = {place for place, code in samples if _FIREWALL.search(code)}
+    omissions = [place for place, code in samples if lacks_public_ports(code)]
 
     assert {"README.md", _PAGE, "examples/go/main.go"} <= found
     assert omissions == []
@@ -121,7 +112,7 @@ def test_every_program_uses_the_latest_defaults_and_lists_its_public_ports():
 @pytest.mark.parametrize(
     "code",
     [
-        'Cluster("a", {"defaults_version": 1, "public_ports": ["auto"]})',
+        'Cluster("a", {"public_ports": ["auto"]})',
         'args: ClusterArgs = {}\nCluster("a", args)',
         'new swarm.Environment("a", {})',
         'new swarm.Network("a", {}); new swarm.Swarm("b", {})',
@@ -131,7 +122,7 @@ def test_every_program_uses_the_latest_defaults_and_lists_its_public_ports():
     ],
 )
 def test_an_unsafe_program_is_recognized(code):
-    assert list(list_omissions(code)) == ["defaults version", "public ports"]
+    assert lacks_public_ports(code)
 
 
 def test_mypy_accepts_the_programs_and_every_short_name_but_no_misspelt_one(tmp_path):

@@ -140,14 +140,6 @@ def test_a_date_is_a_string_as_in_pulumi(tmp_path):
             "azure-swarm:workers must be a whole number; got a map.",
         ),
         (
-            "config:\n  azure-swarm:defaultsVersion: {default: 3}\n",
-            "azure-swarm:defaultsVersion must be a whole number; got a map.",
-        ),
-        (
-            "config:\n  azure-swarm:defaultsVersion: {secure: v1:abc}\n",
-            "azure-swarm:defaultsVersion must be a whole number; got an encrypted value.",
-        ),
-        (
             "config:\n  azure-swarm:lock: 'True'\n",
             "azure-swarm:lock must be true or false; got 'True'.",
         ),
@@ -357,32 +349,17 @@ def test_the_file_of_a_team_is_checked_without_a_schema(setting, end, tmp_path):
     assert str(raised.value).endswith(end)
 
 
-@pytest.mark.parametrize("version", ["3", "'3'", "3.0", "'3.0'", f"'{'9' * 400}'"])
-def test_each_form_of_the_version_selects_the_region(version, tmp_path):
-    text = f"config: {{defaultsVersion: {version}, azure-native:location: eastus}}"
+@pytest.mark.parametrize("number", ["3", "'3'", "3.0", "'3.0'"])
+def test_each_form_of_a_whole_number_is_accepted(number, tmp_path):
+    folder = write(tmp_path, f"config: {{workers: {number}}}")
 
-    assert settings_files.read_all("dev", write(tmp_path, text))["location"] == "eastus"
+    assert float(settings_files.read_all("dev", folder)["workers"]) == 3
 
 
-def test_another_number_may_be_encrypted(tmp_path):
+def test_a_number_may_be_encrypted(tmp_path):
     folder = team.create_project(tmp_path, prod="{notes:workers: {secure: v1:abc}}")
 
     assert settings_files.read("prod", folder) == {"workers": {"secure": "v1:abc"}}
-
-
-def test_the_version_in_the_project_file_is_checked_unless_it_is_overridden(tmp_path):
-    folder = team.create_project(tmp_path)
-    with (folder / "Pulumi.yaml").open("a") as file:
-        file.write("  defaultsVersion: {default: v3}\n")
-    (folder / "Pulumi.dev.yaml").write_text("config: {notes:defaultsVersion: 3}")
-
-    with pytest.raises(operate.ToolError) as raised:
-        settings_files.read_all("prod", folder)
-
-    assert str(raised.value) == (
-        "Pulumi.yaml: defaultsVersion must be a whole number; got 'v3'."
-    )
-    assert settings_files.read_all("dev", folder)["defaultsVersion"] == 3
 
 
 def test_an_installed_command_allows_an_address_by_itself(tmp_path, monkeypatch):

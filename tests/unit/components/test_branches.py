@@ -290,9 +290,15 @@ def test_a_short_name_reaches_the_preview_environments_own_service(read):
 
 
 @pytest.mark.parametrize(
-    "options", [journal.make_driver_options(journal.CONTAINERS), {"max-size": "1m"}]
+    ("options", "is_retained"),
+    [
+        (journal.make_driver_options(journal.CONTAINERS), True),
+        ({"max-size": "1m"}, False),
+    ],
 )
-def test_a_branch_retains_logs_only_if_the_deployed_stack_does(tmp_path, options):
+def test_a_branch_retains_logs_only_if_the_deployed_stack_does(
+    tmp_path, options, is_retained
+):
     (tmp_path / "shop.yaml").write_text(yaml.safe_dump(make_file()))
     template = {"ContainerSpec": {}, "LogDriver": {"Options": options}}
 
@@ -301,11 +307,8 @@ def test_a_branch_retains_logs_only_if_the_deployed_stack_does(tmp_path, options
         {"shop": str(tmp_path / "shop.yaml")},
         variables={},
         secrets={},
-        defaults_version=2,
         stack_specs={"shop_db": {"TaskTemplate": template}},
     )
 
     specs = branch.files["pr-12"].model.services.values()
-    assert log_retention.is_in_use(specs) == (
-        options == journal.make_driver_options(journal.CONTAINERS)
-    )
+    assert log_retention.is_in_use(specs) == is_retained

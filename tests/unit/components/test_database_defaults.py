@@ -1,4 +1,4 @@
-"""The start period and the hostname that services with data get with `defaultsVersion` 3."""
+"""The start period and the hostname that services with data get."""
 
 import re
 
@@ -49,7 +49,6 @@ def deploy(folder, keys, **args):
     args = {
         "access_options": AccessOptions(operator_networks=("203.0.113.0/24",)),
         "applications": {"app": [str(file)]},
-        "defaults_version": 3,
         **args,
     }
     (service,) = testing.deploy(lambda: Cluster("", args)).all("swarm:index:Service")

@@ -1,4 +1,4 @@
-"""The start interval and the parallelism that web services get with `defaultsVersion` 3."""
+"""The start interval and the parallelism that web services get."""
 
 import pytest
 import yaml
@@ -43,7 +43,6 @@ def deploy(folder, web, dockerfile="", **args):
     args = {
         "access_options": ACCESS,
         "applications": {"app": [str(file)]},
-        "defaults_version": 3,
         **args,
     }
     (service,) = testing.deploy(lambda: Cluster("", args)).all("swarm:index:Service")
@@ -98,7 +97,6 @@ def test_a_starting_task_is_probed_every_second_and_gets_no_less_time(
 @pytest.mark.parametrize(
     ("web", "dockerfile", "args"),
     [
-        (WEB, "", {"defaults_version": 2}),
         (WEB, "", {"host_options": HostOptions(host_image="debian-12")}),
         (WEB | {"image": "private"}, "", {}),
         (WEB | {"image": "redis:8"}, "", {}),
@@ -117,7 +115,6 @@ def test_a_starting_task_is_probed_every_second_and_gets_no_less_time(
         (built(), "FROM scratch\nHEALTHCHECK --interval=soon CMD x", {}),
     ],
     ids=[
-        "older defaults",
         "older engine",
         "unreadable image",
         "database",
@@ -187,7 +184,3 @@ def test_a_quarter_of_the_replicas_is_updated_at_once(tmp_path, web, update, rol
     assert service.starts_first
     assert service.update["Parallelism"] == update
     assert service.source["RollbackConfig"]["Parallelism"] == rollback
-
-
-def test_an_older_project_updates_one_replica_at_a_time(tmp_path):
-    assert deploy(tmp_path, scale(6), defaults_version=2).update["Parallelism"] == 1

@@ -13,13 +13,12 @@ WEB = {"image": "box", "ports": ["80:8000"], **CHECK}
 INTERNAL = {"image": "box", **CHECK}
 
 
-def deploy(folder, services, version=2):
+def deploy(folder, services):
     file = folder / "compose.yaml"
     file.write_text(yaml.safe_dump({"services": services, "volumes": {"data": None}}))
     args = {
         "access_options": ACCESS,
         "applications": {"app": [str(file)]},
-        "defaults_version": version,
     }
     deployed = testing.deploy(lambda: Cluster("", args))
     return {
@@ -89,10 +88,6 @@ def test_the_other_keys_of_the_update_policy_stay(tmp_path):
     assert policy == {"Parallelism": 2, "Delay": 10**9, "Order": "start-first"}
 
 
-def test_an_older_project_keeps_swarms_order(tmp_path):
-    assert "UpdateConfig" not in deploy(tmp_path, {"web": WEB}, version=1)["web"]
-
-
 @pytest.mark.parametrize("paths", [7, [], [7]])
 def test_an_application_needs_paths(paths):
     args = {"access_options": ACCESS, "applications": {"app": paths}}
@@ -106,10 +101,7 @@ def with_files(port, label="true", deploy=None, **keys):
     return publish(port, **{"volumes": ["data:/data"], "deploy": deploy, **keys})
 
 
-@pytest.mark.parametrize("version", [1, 3])
-def test_a_service_with_files_overlaps_on_the_storage_host_with_consent(
-    tmp_path, version
-):
+def test_a_service_with_files_overlaps_on_the_storage_host_with_consent(tmp_path):
     anchored = {"update_config": {"order": "start-first"}}
     services = {
         "web": with_files(80),
@@ -119,7 +111,7 @@ def test_a_service_with_files_overlaps_on_the_storage_host_with_consent(
         "anchored": publish(84, volumes=["data:/data"], deploy=anchored),
     }
 
-    specs = deploy(tmp_path, services, version)
+    specs = deploy(tmp_path, services)
 
     assert list_overlapping(specs) == {"web", "fpm", "unchecked"}
     assert specs["web"]["RollbackConfig"]["Order"] == "start-first"
@@ -146,7 +138,7 @@ def test_a_service_with_files_overlaps_on_the_storage_host_with_consent(
     ],
 )
 def test_the_preview_says_why_a_consent_has_no_effect(tmp_path, caplog, keys, reason):
-    specs = deploy(tmp_path, {"web": with_files(80, **keys)}, version=3)
+    specs = deploy(tmp_path, {"web": with_files(80, **keys)})
 
     (warning,) = [text for text in caplog.messages if "azure-swarm.overlap" in text]
     assert reason in warning

@@ -3,7 +3,7 @@
 import pytest
 import yaml
 
-from azure_swarm import compose, defaults
+from azure_swarm import compose
 from azure_swarm.compose import aliases
 from azure_swarm.engine_api import Service
 
@@ -11,11 +11,11 @@ CACHE = {"image": "memcached", "container_name": "shop-cache"}
 WEB = {"image": "web"}
 
 
-def load(folder, web=WEB, cache=CACHE, version=3, **sections):
+def load(folder, web=WEB, cache=CACHE, **sections):
     file = folder / "compose.yaml"
     content = {"services": {"web": web, "cache": cache}, **sections}
     file.write_text(yaml.safe_dump(content))
-    return compose.load([file], "st", environment={}, rules=defaults.Defaults(version))
+    return compose.load([file], "st", environment={})
 
 
 def read_aliases(model, name="cache"):
@@ -23,11 +23,12 @@ def read_aliases(model, name="cache"):
     return {network["Target"]: network["Aliases"] for network in networks}
 
 
-def test_a_container_name_resolves_on_the_own_networks(tmp_path):
+@pytest.mark.parametrize("sections", [{}, {"version": "3.8"}])
+def test_a_container_name_resolves_on_the_own_networks(tmp_path, sections):
     cache = CACHE | {"networks": ["back", "edge"]}
     networks = {"back": None, "edge": {"external": True}}
 
-    model = compose.convert(load(tmp_path, cache=cache, networks=networks))
+    model = compose.convert(load(tmp_path, cache=cache, networks=networks, **sections))
 
     assert read_aliases(model) == {
         "net:edge": ["cache"],
@@ -66,7 +67,6 @@ def test_two_services_never_share_a_name(tmp_path, web, name):
     assert "another service has that name" in model.warnings[0].reason
 
 
-@pytest.mark.parametrize("version", [2, 3])
 @pytest.mark.parametrize(
     "keys",
     [
@@ -75,21 +75,25 @@ def test_two_services_never_share_a_name(tmp_path, web, name):
         {"networks": {"default": {"aliases": ["shop-cache"]}}},
     ],
 )
-def test_a_name_that_already_resolves_changes_nothing(tmp_path, keys, version):
+def test_a_name_that_already_resolves_changes_nothing(tmp_path, keys):
     plain = compose.convert(
         load(tmp_path, cache=CACHE | keys | {"container_name": None})
     )
 
-    model = compose.convert(load(tmp_path, cache=CACHE | keys, version=version))
+    model = compose.convert(load(tmp_path, cache=CACHE | keys))
 
     assert (model.services, model.warnings) == (plain.services, [])
 
 
-def test_an_older_version_only_warns(tmp_path):
-    model = compose.convert(load(tmp_path, version=2))
+def test_a_name_without_an_own_network_causes_a_warning(tmp_path):
+    cache = CACHE | {"networks": ["edge"]}
+    networks = {"edge": {"external": True}}
+
+    model = compose.convert(load(tmp_path, cache=cache, networks=networks))
 
     (warning,) = model.warnings
-    assert read_aliases(model) == {"net:st_default": ["cache"]}
+    assert read_aliases(model) == {"net:edge": ["cache"]}
+    assert "that name does not resolve" in warning.reason
     assert not warning.is_harmless
 
 

@@ -476,14 +476,11 @@ def test_diff_prints_the_refusals_of_both_files(files):
     assert (done.returncode, done.stdout) == (2, "")
 
 
-@pytest.mark.parametrize(("version", "expected"), [(1, "A=file"), (2, "A=stack")])
-def test_a_stacks_settings_stand_for_env_files(tmp_path, version, expected):
+def test_a_stacks_settings_stand_for_env_files(tmp_path):
     (tmp_path / "compose.yaml").write_text(
         "services: {web: {image: 'web:${TAG:?}', env_file: [.env, web.env]}}"
     )
     (tmp_path / "web.env").write_text("A=file")
-    project = {"config": {"defaultsVersion": {"default": version}}}
-    (tmp_path / "Pulumi.yaml").write_text(json.dumps(project))
     (tmp_path / "Pulumi.prod.yaml").write_text(
         "config: {a:variables: {A: stack}, a:envFiles: {.env: {secure: x}}}"
     )
@@ -492,5 +489,5 @@ def test_a_stacks_settings_stand_for_env_files(tmp_path, version, expected):
     done = _run(tmp_path, "convert", "compose.yaml", *options, A="shell")
 
     web = json.loads(done.stdout)["services"]["web"]
-    assert web["TaskTemplate"]["ContainerSpec"]["Env"] == [expected]
+    assert web["TaskTemplate"]["ContainerSpec"]["Env"] == ["A=stack"]
     assert "cannot decrypt" in done.stderr

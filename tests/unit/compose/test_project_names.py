@@ -1,39 +1,55 @@
-"""With version 3 of the defaults, `COMPOSE_PROJECT_NAME` is the application's name everywhere."""
+"""`COMPOSE_PROJECT_NAME` is the application's name everywhere."""
+
+import dataclasses
 
 import pytest
 
-from azure_swarm import compose, defaults
+from azure_swarm import compose
+from azure_swarm.compose import loader
 from azure_swarm.engine_api import Service
+from azure_swarm.migrations import project_names
 
 DOTENV = "COMPOSE_PROJECT_NAME=shop\nNAME=${COMPOSE_PROJECT_NAME}\n"
+USES = [
+    "services: {db: {image: x, environment: ['A=${NAME}']}}",
+    "services: {db: {image: x, env_file: .env}}",
+    "version: '3'\nservices: {db: {image: x, environment: ['A=${COMPOSE_PROJECT_NAME}']}}",
+]
 
 
-def convert(folder, text, version, deployed=()):
+def load(folder, text):
     (folder / ".env").write_text(DOTENV)
     (folder / "compose.yaml").write_text(text)
-    project = compose.load(
-        [folder / "compose.yaml"],
-        "notes",
-        environment={},
-        rules=defaults.Defaults(version),
-    )
+    return compose.load([folder / "compose.yaml"], "notes", environment={})
+
+
+def convert(project, deployed=()):
+    project_names.keep_deployed(project, lambda _name: deployed)
     compose.attach_local_files(project, lambda _name: deployed)
     return Service(compose.convert(project).services["db"])
 
 
-@pytest.mark.parametrize(("version", "name"), [(2, "shop"), (3, "notes")])
-@pytest.mark.parametrize(
-    "text",
-    [
-        "services: {db: {image: x, environment: ['A=${NAME}']}}",
-        "services: {db: {image: x, env_file: .env}}",
-        "version: '3'\nservices: {db: {image: x, environment: ['A=${COMPOSE_PROJECT_NAME}']}}",
-    ],
-)
-def test_the_version_decides_the_name(tmp_path, text, version, name):
-    variables = convert(tmp_path, text, version).environment
+def convert_as_older(project):
+    """Return the service that a release with older defaults has deployed."""
+    options = dataclasses.replace(project.given, reads_project_name=True)
+    files = project.named_files
+    return convert(loader.load_documents(files, "notes", options, project.dialect))
 
-    assert variables[0].endswith(f"={name}")
+
+@pytest.mark.parametrize("text", USES)
+def test_the_name_is_that_of_the_application(tmp_path, text):
+    variables = convert(load(tmp_path, text)).environment
+
+    assert variables[0].endswith("=notes")
+
+
+@pytest.mark.parametrize("text", USES)
+def test_a_deployed_value_with_the_older_name_is_refused(tmp_path, text):
+    old = convert_as_older(load(tmp_path, text))
+    assert old.environment[0].endswith("=shop")
+
+    with pytest.raises(compose.ComposeError, match="would lose its deployed value"):
+        convert(load(tmp_path, text), [old.source])
 
 
 @pytest.mark.parametrize(
@@ -48,13 +64,11 @@ def test_the_version_decides_the_name(tmp_path, text, version, name):
     ],
 )
 def test_only_a_deployed_volume_keeps_the_older_name(tmp_path, mount, rest):
-    keys = f"image: x, volumes: ['{mount}:/rows'], environment: ['A=${{NAME}}']"
-    text = f"services: {{db: {{{keys}}}}}\n{rest}"
-    old = convert(tmp_path, text, 2)
-    new = convert(tmp_path, text, 3)
+    text = f"services: {{db: {{image: x, volumes: ['{mount}:/rows']}}}}\n{rest}"
+    old = convert_as_older(load(tmp_path, text))
+    new = convert(load(tmp_path, text))
 
-    raised = convert(tmp_path, text, 3, [old.source])
+    upgraded = convert(load(tmp_path, text), [old.source])
 
-    assert raised.mounts == old.mounts != new.mounts
-    assert list(raised.environment) == ["A=notes"]
-    assert convert(tmp_path, text, 3, [new.source]).mounts == new.mounts
+    assert upgraded.mounts == old.mounts != new.mounts
+    assert convert(load(tmp_path, text), [new.source]).mounts == new.mounts

@@ -9,7 +9,6 @@ from azure_swarm.engine_api import Service
 from azure_swarm.scaffold import choices, draft, override, trial
 
 COPIES_ALL = "FROM python:3\nWORKDIR /app\nCOPY . .\nCMD main.py\n"
-SETTINGS = {"defaultsVersion": 3}
 
 
 def press_enter(prompt):
@@ -60,7 +59,7 @@ class Repository:
         text = yaml.safe_dump({"services": services, **sections}, sort_keys=False)
         self.write({"compose.yaml": text})
         self.files = [self.folder / "compose.yaml"]
-        self.draft = draft.create("app", self.files, dict(SETTINGS), self._scratch, ask)
+        self.draft = draft.create("app", self.files, {}, self._scratch, ask)
         self.override = override.format_entries(
             self.draft.entries, self.draft.changes.open_choices
         )
@@ -78,9 +77,7 @@ class Repository:
 
     def adapt_again(self):
         """Return what a second run finds."""
-        return draft.create(
-            "app", self.files, dict(SETTINGS), self._scratch, choices.ask_nobody
-        )
+        return draft.create("app", self.files, {}, self._scratch, choices.ask_nobody)
 
     def _save(self):
         self.write({f"deploy/{override.FILE}": self.override})
@@ -88,7 +85,7 @@ class Repository:
 
     def read(self):
         """Return the merged services, or raise the refusal of a preview."""
-        self.model = trial.read("app", self.files, dict(SETTINGS)).model
+        self.model = trial.read("app", self.files, {}).model
         return {key: Service(spec) for key, spec in self.model.services.items()}
 
 

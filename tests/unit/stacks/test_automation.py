@@ -20,21 +20,25 @@ def deploy(tmp_path):
         file.write_text(
             f"services: {{a: {{image: localhost/a, deploy: {section}, ports: {ports}}}}}"
         )
-        # From version 3, Prometheus always has its alerts in a config.
         return environments.deploy_changed(
-            "dev", applications=[f"app={file}"], monitoring=True, defaultsVersion=2
+            "dev", applications=[f"app={file}"], monitoring=True
         )
 
     return deploy
 
 
+def read_alert_groups(deployed):
+    config = deployed.one("swarm:index:Config", "monitoring_alerts")
+    return yaml.safe_load(base64.b64decode(config.inputs["data"]))["groups"]
+
+
 @pytest.mark.parametrize(
-    ("section", "automation", "configs"),
-    [(RANGE, None, 0), (SCALED, True, 0), (JOB, True, 1)],
+    ("section", "automation", "groups"),
+    [(RANGE, None, 1), (SCALED, True, 1), (JOB, True, 2)],
     ids=["range", "target", "schedule"],
 )
 def test_hosts_rules_and_prometheus_get_only_what_a_service_needs(
-    deploy, section, automation, configs
+    deploy, section, automation, groups
 ):
     deployed = deploy(section)
 
@@ -45,15 +49,19 @@ def test_hosts_rules_and_prometheus_get_only_what_a_service_needs(
     assert [rule["sourceAddressPrefix"] for rule in rules] == (
         ["10.80.0.0/17"] if automation else []
     )
-    assert len(deployed.all("swarm:index:Config")) == configs
+    assert len(read_alert_groups(deployed)) == groups
 
 
 def test_prometheus_keeps_its_other_alerts_beside_that_for_jobs(deploy):
-    config = deploy(JOB).one("swarm:index:Config", "monitoring_alerts")
+    usual, jobs = read_alert_groups(deploy(JOB))
 
-    usual, jobs = yaml.safe_load(base64.b64decode(config.inputs["data"]))["groups"]
-    file = environments.ROOT / "stacks/monitoring/alerts.yml"
-    assert [usual] == yaml.safe_load(file.read_text())["groups"]
+    text = (environments.ROOT / "stacks/monitoring/alerts.yml").read_text()
+    revised = text.replace(
+        "raise storageDiskGib and run 'azure-swarm up'",
+        "run 'azure-swarm doctor' to see how to enlarge the disk",
+    )
+    assert revised != text
+    assert [usual] == yaml.safe_load(revised)["groups"]
     assert [rule["alert"] for rule in jobs["rules"]] == ["JobFailed"]
 
 

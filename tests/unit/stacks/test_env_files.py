@@ -172,16 +172,6 @@ def test_variables_override_an_env_file_but_not_environment(app, sections):
     assert get_variables(spec) == ["A=stack", "B=own"]
 
 
-def test_an_older_project_keeps_the_files_value_with_a_warning(app, caplog):
-    app.write({"env_file": "web.env"}, {"web.env": "A=file\nB=same"})
-
-    spec = app.deploy(variables={"A": "stack", "B": "same"}, defaultsVersion=1)
-
-    assert get_variables(spec) == ["A=file", "B=same"]
-    assert "takes A from web.env, and ignores variables.A" in caplog.text
-    assert "variables.B" not in caplog.text
-
-
 _LOSSES = {
     "empty": ({"environment": {"P": "${A}"}}, ".env"),
     "default": ({"environment": {"P": "${A:-changeme}"}}, ".env"),
@@ -205,16 +195,16 @@ def test_a_missing_file_is_refused_and_an_empty_one_is_not(
     configs = {"inline": {"content": "key=${A}"}} if "configs" in web else {}
     files = {file: "A=8080", "defaults.env": "A=1", "Dockerfile": "FROM a"}
     app.write(web, files, configs=configs)
-    deploy_first(defaultsVersion=1)
+    deploy_first()
     (app.folder / file).unlink()
 
     with pytest.raises(inputs.ComponentError, match=rf"/{file} is missing.* of A\."):
-        app.deploy(defaultsVersion=1)
+        app.deploy()
 
     (app.folder / file).touch()
-    emptied = app.deploy(defaultsVersion=1)
+    emptied = app.deploy()
     (app.folder / file).unlink()
-    assert app.deploy(defaultsVersion=1) == emptied
+    assert app.deploy() == emptied
 
 
 def test_a_missing_file_does_not_remove_the_services_of_a_profile(app, deploy_first):
@@ -281,14 +271,6 @@ def test_azure_refuses_a_file_until_git_tracks_it(app, file):
 
     app.track(file)
     app.deploy()
-
-
-@pytest.mark.usefixtures("_on_azure")
-def test_an_older_project_is_warned_of_an_untracked_file(app, caplog):
-    app.write({"environment": ["A"]}, {".env": "A=1"})
-
-    assert get_variables(app.deploy(defaultsVersion=1)) == ["A=1"]
-    assert ".env, which git does not track" in caplog.text
 
 
 @pytest.mark.usefixtures("_on_azure")

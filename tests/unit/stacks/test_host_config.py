@@ -46,17 +46,17 @@ def _read_custom_data(**settings):
     return base64.b64decode(manager.inputs["osProfile"]["customData"])
 
 
-def test_version_2_compresses_the_same_cloud_config():
-    plain = _read_custom_data(defaultsVersion=1)
+def test_the_cloud_config_is_compressed(monkeypatch):
+    compressed = _read_custom_data()
 
-    compressed = _read_custom_data(defaultsVersion=2)
-
+    monkeypatch.setattr(custom_data, "compress", lambda plain: plain)
+    plain = _read_custom_data()
     assert plain.startswith(b"#cloud-config\n")
     assert gzip.decompress(compressed) == plain
 
 
 def test_the_ignition_config_of_flatcar_is_not_compressed():
-    assert _read_custom_data(defaultsVersion=2, hostImage="flatcar").startswith(b"{")
+    assert _read_custom_data(hostImage="flatcar").startswith(b"{")
 
 
 def test_flatcar_is_refused():

@@ -31,7 +31,7 @@ OWN = {**MONITORED, "alertmanagerConfig": "{route: {}, receivers: []}"}
         ({"notify": SLACK}, [AZURE_GAP, "A chat in notify receives nothing while"]),
         ({**OWN, "notify": f"{SLACK} {MAIL}"}, ["A chat in notify receives nothing,"]),
         ({**MONITORED, "notify": TEAMS}, ["A URL in notify may belong to Microsoft"]),
-        ({"notify": MAIL, "defaultsVersion": 1}, ["notify has no effect without"]),
+        ({"notify": MAIL}, []),
         ({**OWN, "monitoring": False}, ["alertmanagerConfig has no effect while"]),
     ],
 )

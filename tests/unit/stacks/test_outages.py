@@ -107,22 +107,6 @@ def test_a_stack_that_may_sleep_and_has_no_ports_watches_only_its_hosts():
     assert deployed.all(_STOPS) == deployed.all(_TEST) == []
 
 
-def test_an_upgrade_adds_no_alert():
-    deployed = environments.deploy_changed(
-        "dev", applications=[], notify=_HOOK, protect=True, defaultsVersion=1
-    )
-
-    assert [one.name for one in deployed.resources if ":monitor:" in one.token] == []
-
-
-def test_urls_are_tested_with_the_old_defaults_too():
-    deployed = environments.deploy_changed(
-        "dev", applications=[], notify=_HOOK, availabilityUrls=_URLS, defaultsVersion=1
-    )
-
-    assert len(deployed.all(_RULE)) == len(deployed.all(_TEST)) == 2
-
-
 @pytest.mark.parametrize(
     ("changes", "expected"),
     [

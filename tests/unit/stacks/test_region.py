@@ -12,20 +12,12 @@ from tests import checkout
 @pytest.mark.parametrize(
     ("given", "region"),
     [
-        ({"defaultsVersion": 3}, "westeurope"),
-        ({"defaultsVersion": 3, "azure-native:location": "East US 2"}, "eastus2"),
-        ({"defaultsVersion": 2, "azure-native:location": "eastus2"}, "westeurope"),
-        (
-            {
-                "defaultsVersion": 3,
-                "azure-native:location": "eastus2",
-                "location": "westeurope",
-            },
-            "westeurope",
-        ),
+        ({}, "westeurope"),
+        ({"azure-native:location": "East US 2"}, "eastus2"),
+        ({"azure-native:location": "eastus2", "location": "westeurope"}, "westeurope"),
     ],
 )
-def test_only_version_3_replaces_a_missing_region(tmp_path, given, region):
+def test_the_region_of_azure_native_replaces_a_missing_one(tmp_path, given, region):
     config = {"applications": [], **given}
     (tmp_path / "Pulumi.yaml").write_text((checkout.ROOT / "Pulumi.yaml").read_text())
     (tmp_path / "Pulumi.dev.yaml").write_text(yaml.safe_dump({"config": config}))

@@ -352,7 +352,7 @@ def test_the_defaults_are_those_of_pulumi_yaml():
 
     testing.deploy(lambda: loaded.append(settings.load()), settings=config)
 
-    assert loaded == [environments.load_settings("dev", defaultsVersion=1)]
+    assert loaded == [environments.load_settings("dev")]
 
 
 def test_the_applications_have_no_default():

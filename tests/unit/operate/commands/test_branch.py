@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from azure_swarm import defaults, operate
+from azure_swarm import operate
 from azure_swarm.cli.commands import branch
 from azure_swarm.components.swarm.branches import isolation
 from azure_swarm.engine_api import names
@@ -91,21 +91,19 @@ def test_down_removes_one_branch_and_can_run_again(provider):
     assert list_owners(stack) == ["pr-12"] * 4 + ["shop"] * 4
 
 
-def open_on_azure(provider, monkeypatch, version, typed=""):
+def open_on_azure(provider, monkeypatch, typed=""):
     """Return the stack on Azure. If nothing is typed, there is no terminal."""
     stack = open_dev(provider)
     stack.cloud = AZURE
     stdin = io.StringIO(typed)
     stdin.isatty = lambda: bool(typed)
     monkeypatch.setattr("sys.stdin", stdin)
-    monkeypatch.setattr(type(stack), "defaults", defaults.Defaults(version))
     monkeypatch.delenv("PULUMI_SKIP_CONFIRMATIONS", raising=False)
     return stack
 
 
-@pytest.mark.parametrize("version", [1, 2])
-def test_down_on_azure_asks_at_a_terminal(provider, monkeypatch, capsys, version):
-    stack = open_on_azure(provider, monkeypatch, version, "no\nyes\n")
+def test_down_on_azure_asks_at_a_terminal(provider, monkeypatch, capsys):
+    stack = open_on_azure(provider, monkeypatch, "no\nyes\n")
 
     assert run(stack, "down", "pr-1") == 1
     assert "pr-1" in list_owners(stack)
@@ -115,15 +113,8 @@ def test_down_on_azure_asks_at_a_terminal(provider, monkeypatch, capsys, version
     assert json.loads(capsys.readouterr().out)["name"] == "pr-1"
 
 
-def test_down_without_a_terminal_still_works_in_older_projects(provider, monkeypatch):
-    stack = open_on_azure(provider, monkeypatch, 1)
-
-    assert run(stack, "down", "pr-1") == 0
-    assert "pr-1" not in list_owners(stack)
-
-
-def test_down_without_a_terminal_needs_consent_in_new_projects(provider, monkeypatch):
-    stack = open_on_azure(provider, monkeypatch, 2)
+def test_down_without_a_terminal_needs_consent(provider, monkeypatch):
+    stack = open_on_azure(provider, monkeypatch)
 
     with pytest.raises(operate.ToolError, match="in a terminal, or with --yes"):
         run(stack, "down", "pr-1")

@@ -12,9 +12,8 @@ import tracemalloc
 
 import pytest
 
-from azure_swarm import defaults, operate
+from azure_swarm import operate
 from azure_swarm.cli.commands import logs
-from azure_swarm.operate import stacks, terminal
 from azure_swarm.operate.logs import entries, host_logs, prefixes
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
 from tests.doubles import virtual_time
@@ -180,22 +179,11 @@ def read_texts(output):
     return [line.partition(" | ")[2] for line in output.split("\n")[:-1]]
 
 
-@pytest.mark.parametrize(
-    ("version", "first"),
-    [
-        (2, "2026-12-23T10:00:01.000000000Z shop_web.1.0123456789ab@worker-0    | a\n"),
-        (3, "2026-12-23T10:00:01Z web.1 | a\n"),
-    ],
-)
-def test_lines_of_all_hosts_are_merged_by_time(
-    swarm, capsys, monkeypatch, version, first
-):
-    monkeypatch.setattr(stacks.Stack, "defaults", defaults.Defaults(version))
-
+def test_lines_of_all_hosts_are_merged_by_time(swarm, capsys):
     assert run(swarm) == 0
 
     out, err = capsys.readouterr()
-    assert out.startswith(first)
+    assert out.startswith("2026-12-23T10:00:01Z web.1 | a\n")
     assert (read_texts(out), err) == (["a", "b", "c", "d"], "")
 
 
@@ -245,10 +233,7 @@ def test_a_service_without_logs_does_not_fail_the_logs_of_all(busy, capsys):
         ),
     ],
 )
-def test_the_prefix_on_a_terminal_is_short(busy, capsys, monkeypatch, options, line):
-    monkeypatch.setattr(terminal, "is_interactive", lambda: True)
-    monkeypatch.setattr(stacks.Stack, "defaults", defaults.Defaults(2))
-
+def test_the_prefix_is_short_by_default(busy, capsys, options, line):
     run(busy, "web shop_worker", tail="2", **options)
 
     assert capsys.readouterr().out.splitlines()[0] == line

@@ -7,7 +7,6 @@ import json
 
 import pytest
 
-from azure_swarm import defaults
 from azure_swarm.boot import first_boot
 from azure_swarm.hints import Hints
 from azure_swarm.operate.health import (
@@ -422,17 +421,11 @@ def test_a_restart_that_is_not_done_is_found(restart, why):
 
 
 @pytest.mark.parametrize(
-    ("version", "restart", "days", "fails"),
-    [
-        (3, "pending", 6.9, False),
-        (3, "pending", 7, True),
-        (3, "interrupted", 0, True),
-        (2, "pending", 0, True),
-    ],
+    ("restart", "days", "fails"),
+    [("pending", 6.9, False), ("pending", 7, True), ("interrupted", 0, True)],
 )
-def test_a_recent_upgrade_is_a_hint_and_no_finding(version, restart, days, fails):
-    seen = report(restart=restart, pending_seconds=days * 86_400)
-    observation = dataclasses.replace(seen, rules=defaults.Defaults(version))
+def test_a_recent_upgrade_is_a_hint_and_no_finding(restart, days, fails):
+    observation = report(restart=restart, pending_seconds=days * 86_400)
 
     findings = doctor.check_restarts(observation)
 

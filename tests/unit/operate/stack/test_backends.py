@@ -29,8 +29,8 @@ def file(tmp_path, monkeypatch):
     return tmp_path / "Pulumi.yaml"
 
 
-def make_stack(file, version=2, cloud=clouds.Azure, salt=""):
-    settings = f"{salt}config: {{defaultsVersion: {version}}}\n"
+def make_stack(file, cloud=clouds.Azure, salt=""):
+    settings = f"{salt}config: {{}}\n"
     file.with_name("Pulumi.dev.yaml").write_text(settings)
     project = projects.Project(file.parent)
     return open_stack(FakePulumi(), cloud(project), project=project)
@@ -88,15 +88,12 @@ def test_a_private_url_is_not_recorded_and_no_credential_shown(file, monkeypatch
 
 
 @pytest.mark.parametrize(
-    ("version", "cloud", "ci"),
-    [(1, clouds.Azure, ""), (2, clouds.Sandbox, ""), (2, clouds.Azure, "true")],
+    ("cloud", "ci"), [(clouds.Sandbox, ""), (clouds.Azure, "true")]
 )
-def test_older_projects_the_sandbox_and_ci_record_nothing(
-    file, monkeypatch, version, cloud, ci
-):
+def test_the_sandbox_and_ci_record_nothing(file, monkeypatch, cloud, ci):
     monkeypatch.setenv("CI", ci)
 
-    runs.record_backend(make_stack(file, version, cloud))
+    runs.record_backend(make_stack(file, cloud))
 
     assert file.read_text() == PROJECT
 
@@ -123,15 +120,10 @@ def answer(monkeypatch, consent):
         monkeypatch.setattr("sys.stdin.isatty", lambda: True)
 
 
-@pytest.mark.parametrize(
-    ("version", "consent", "salt"),
-    [(2, "yes", ""), (2, "--yes", ""), (1, "--yes", SALT), (1, "", SALT)],
-)
-def test_a_stack_is_created_with_consent_or_by_an_older_script(
-    file, monkeypatch, capsys, version, consent, salt
-):
+@pytest.mark.parametrize("consent", ["yes", "--yes"])
+def test_a_stack_is_created_with_consent(file, monkeypatch, capsys, consent):
     answer(monkeypatch, consent)
-    stack = make_stack(file, version, salt=salt)
+    stack = make_stack(file)
 
     assert runs.prepare_stack(stack) == 0
 
@@ -141,15 +133,10 @@ def test_a_stack_is_created_with_consent_or_by_an_older_script(
     assert URL in printed.err
 
 
-@pytest.mark.parametrize(
-    ("version", "consent", "salt"),
-    [(2, "no", ""), (2, "", ""), (1, "no", ""), (2, "--yes", SALT)],
-)
-def test_no_stack_is_created_without_consent_or_twice(
-    file, monkeypatch, version, consent, salt
-):
+@pytest.mark.parametrize(("consent", "salt"), [("no", ""), ("", ""), ("--yes", SALT)])
+def test_no_stack_is_created_without_consent_or_twice(file, monkeypatch, consent, salt):
     answer(monkeypatch, consent)
-    stack = make_stack(file, version, salt=salt)
+    stack = make_stack(file, salt=salt)
 
     with pytest.raises(operate.ToolError, match="pulumi stack init"):
         runs.prepare_stack(stack)

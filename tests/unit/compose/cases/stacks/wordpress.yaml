@@ -1,4 +1,3 @@
-# warned: services.wordpress.container_name has no effect: that name does not resolve. If other services use it, add it to the aliases under the service's networks, or set defaultsVersion to 3.
 # warned: services.wordpress.links has no effect: only the name of a service resolves; for another name, give that service aliases under its networks.
 # A web site written for a single host, deployed to a swarm.
 version: '3'
@@ -10,7 +9,7 @@ services:
     volumes: [db:/var/lib/mysql]
   wordpress:
     image: wordpress:6-php8.3-apache
-    container_name: wp
+    container_name: wordpress
     restart: unless-stopped
     depends_on: [db]
     links: [db]
