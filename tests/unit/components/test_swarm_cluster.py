@@ -137,6 +137,8 @@ def test_existing_machines_are_reached_directly():
         "operatorPrivateKey": "key",
         "caPublicKey": "ssh-ed25519 CA",
         "managers": ["manager-0"],
+        "resolveImage": "changed",
+        "restoreFailedUpdates": True,
     }
 
 

@@ -413,7 +413,9 @@ def test_a_refused_login_is_found_with_the_registrys_answer():
     ],
 )
 def test_a_restart_that_is_not_done_is_found(restart, why):
-    finding = take_only(doctor.check_restarts(report(restart=restart)))
+    seen = report(restart=restart, pending_seconds=7 * 86_400)
+
+    finding = take_only(doctor.check_restarts(seen))
 
     assert finding == Finding(
         f"The restart of host manager-0 is {restart}.", why, "./azure-swarm reboot"
