@@ -4,8 +4,6 @@ The consent is the value 3 of `defaults_version`. A preview runs without it, so 
 sees each restart first. The result depends on the previous state.
 """
 
-from typing import Annotated
-
 import pulumi
 
 from azure_swarm import compose, program_runs, wording
@@ -20,7 +18,7 @@ _RESTARTS = (
     "The preview names each restart."
 )
 
-Version = Annotated[int, validators.between(0, _CONSENT)]
+check_version = validators.between(0, _CONSENT)
 
 
 def require(version: int) -> None:

@@ -50,7 +50,7 @@ class ClusterNetworkArgs(TypedDict):
     """Published UDP ports to record in the state, so updates keep them closed; default none."""
     inside_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """TCP ports to open between hosts, in addition to the swarm's own ports; default none."""
-    defaults_version: NotRequired[upgrade_consent.Version]
+    defaults_version: NotRequired[Annotated[int, upgrade_consent.check_version]]
     """Has no effect on the network. 1 and 2 are refused."""
     refusal: NotRequired[inputs.InputError]
     """A validation error to raise before the network is created or updated; default none.

@@ -113,8 +113,8 @@ class SwarmInputs(TypedDict):
     same name.
     """
 
-    defaults_version: NotRequired[upgrade_consent.Version]
-    """The consent to the restarts of one upgrade; default 0, which is no consent.
+    defaults_version: NotRequired[Annotated[int, upgrade_consent.check_version]]
+    """The consent to the restarts of one upgrade; default 0.
 
     If an earlier release deployed the stack with 1, 2 or without this value, updates wait until
     it is 3 (CHANGELOG.md). It has no other effect, and 1 and 2 are refused.

@@ -8,7 +8,6 @@ import (
 func main() {
 	pulumi.Run(func(ctx *pulumi.Context) error {
 		shop, err := azureswarm.NewEnvironment(ctx, "shop", &azureswarm.EnvironmentArgs{
-			DefaultsVersion: pulumi.Int(3),
 			// SSH is allowed from these networks only.
 			OperatorNetworks: pulumi.ToStringArray([]string{"203.0.113.0/24"}),
 			Applications:     pulumi.ToStringMap(map[string]string{"web": "compose.yaml"}),
