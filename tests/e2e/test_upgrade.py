@@ -4,78 +4,13 @@
 on a laptop where somebody updates the checkout.
 """
 
-import shlex
-import shutil
-
 import pytest
 
-from tests import checkout
-from tests.e2e import environment
-from tests.e2e.environment import Environment
+from tests.e2e import environment, laptops
 from tests.upgrade import releases
 
 _BEFORE_0_4_0 = ("6c9ab74", "f74b921", "3997c0c", "b2562df")
-_SETTINGS = "Pulumi.prod.yaml"
 _SMALL = {"managers": 1, "workers": 2, "addressSpace": "10.127.0.0/16"}
-
-
-class AnyRelease(Environment):
-    """An environment whose checkout may be a release before 0.6.0, which has no `./azure-swarm`."""
-
-    @property
-    def _is_older(self):
-        return not (self.folder / environment.COMMAND).exists()
-
-    @property
-    def _sandbox(self):
-        return ["sandbox/run"] if self._is_older else super()._sandbox
-
-    def read_releases(self):
-        """Return the release history."""
-        if self._is_older:
-            return self._read(self._call_make("releases", "JSON=1"))
-        return self.run_json("releases")
-
-
-class Laptop:
-    """A folder with the program of a release.
-
-    Applications, settings and the sandbox's state belong to its user.
-    """
-
-    def __init__(self, release, folder):
-        self.release = release
-        self._files = folder / "checkout"
-        self._examples = folder / "examples"
-        releases.unpack_files(release, folder / "release")
-        shutil.move(folder / "release/examples", self._examples)
-        environment.check_health_seldom(self._examples / "shop")
-        self._program = folder / "release"
-        # It gets the packages of this checkout, which other tests are using meanwhile.
-        (self._program / "tools/setup/venv").write_text("#!/bin/sh\n")
-        # It gets its Pulumi too, since another build would take minutes.
-        toolchain = shlex.quote(str(environment.CHECKOUT / "tools/setup/toolchain"))
-        script = f'#!/bin/sh\nexec {toolchain} "$@"\n'
-        (self._program / "tools/setup/toolchain").write_text(script)
-        self.env = AnyRelease(self._files, folder / "sandbox", "azsw-upgrade", "prod")
-
-    def check_out(self, *, release):
-        """Change to the program of the release, or to that of this checkout."""
-        settings = self._files / _SETTINGS
-        kept = (
-            settings.read_text()
-            if settings.exists()
-            else (self._program / _SETTINGS).read_text()
-        )
-        shutil.rmtree(self._files, ignore_errors=True)
-        if release:
-            shutil.copytree(self._program, self._files, symlinks=True)
-        else:
-            checkout.copy(self._files)
-            shutil.rmtree(self._files / "examples")
-        shutil.copytree(self._examples, self._files / "examples", symlinks=True)
-        (self._files / ".venv").symlink_to(environment.CHECKOUT / ".venv")
-        settings.write_text(kept)
 
 
 @pytest.fixture(scope="module", params=releases.list_cases(in_ci=(releases.LATEST,)))
@@ -83,7 +18,8 @@ def laptop(request, tmp_path_factory):
     """A release that has deployed an environment with prod's protection, and an order
     in its store.
     """
-    laptop = Laptop(request.param, tmp_path_factory.mktemp("upgrade"))
+    folder = tmp_path_factory.mktemp("upgrade")
+    laptop = laptops.Laptop(request.param, folder, "azsw-upgrade", "prod")
     laptop.check_out(release=True)
     env = laptop.env
     try:
