@@ -19,7 +19,7 @@ from azure_swarm import defaults, wording
 from azure_swarm.arm import images, sizes
 from azure_swarm.boot import host_config as configs
 from azure_swarm.boot import host_config_file, ssh_keys
-from azure_swarm.components import inputs, validators
+from azure_swarm.components import inputs, stack_hints, validators
 from azure_swarm.components.azure import resources
 
 JUMP_IMAGE = images.DEBIAN
@@ -279,8 +279,8 @@ class HostOptions(inputs.Options):
     If empty, hosts use the Linux distribution's version. A change replaces every host.
     docs/azure-reference.md lists the tested versions.
     """
-    unattended_upgrades: bool = False
-    """Whether hosts install security upgrades automatically.
+    unattended_upgrades: bool | None = None
+    """Whether hosts install security upgrades automatically; by default, except in the sandbox.
 
     If false, the VM image's own automatic upgrades are turned off too. A change replaces only
     the jump host.
@@ -318,6 +318,13 @@ class HostOptions(inputs.Options):
 
     The name of a VM that no longer exists has no effect (docs/operations.md).
     """
+
+    @property
+    def installs_upgrades(self) -> bool:
+        """The value of `unattended_upgrades`, or its default for the stack's cloud."""
+        if self.unattended_upgrades is None:
+            return not stack_hints.is_deploying_to_sandbox()
+        return self.unattended_upgrades
 
     @functools.cached_property
     def cloud_config(self) -> configs.HostConfig:

@@ -13,6 +13,11 @@ def is_deploying_to_azure() -> bool:
     return plugins.is_run_by_pulumi() and "SANDBOX_PULUMI" not in os.environ
 
 
+def is_deploying_to_sandbox() -> bool:
+    """True if Pulumi runs the program in the sandbox. With mocks, it deploys to neither cloud."""
+    return plugins.is_run_by_pulumi() and not is_deploying_to_azure()
+
+
 def make() -> hints.Hints:
     """Return the builder of suggested CLI commands for this stack, also under plain `pulumi`."""
     if not plugins.is_run_by_pulumi():

@@ -100,7 +100,10 @@ def _list_options(value: Any) -> Any:
     for field in dataclasses.fields(value):
         item = getattr(value, field.name)
         is_empty = item is None if field.default is None else not item
-        if field.name not in {*_NAMED_OPTIONS, "replace_hosts"}:
+        if field.name == "unattended_upgrades":
+            # Its default was false.
+            listed.append(bool(item))
+        elif field.name not in {*_NAMED_OPTIONS, "replace_hosts"}:
             listed.append(item)
         elif field.name in _NAMED_OPTIONS and not is_empty:
             listed.append([field.name, item])

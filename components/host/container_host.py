@@ -1,5 +1,6 @@
 """A VM that runs Docker Engine, and an availability set for such VMs."""
 
+import dataclasses
 import os
 from collections.abc import Mapping, Sequence
 from typing import Annotated, NotRequired, Protocol, TypedDict, runtime_checkable
@@ -195,7 +196,7 @@ class ContainerHost(pulumi.ComponentResource):
         image = images.get_image(host_options.host_image)
         software = boot.Software(
             host_options.docker_version,
-            host_options.unattended_upgrades,
+            host_options.installs_upgrades,
             host_options.metadata_for_containers,
             host_options.monitoring,
             automation=args.get("automation", False),
@@ -210,7 +211,11 @@ class ContainerHost(pulumi.ComponentResource):
         pool_ids: list[pulumi.Output[str]] | None = []
         if "ingress" in args:
             pool_ids = None if args.get("standby") else [args["ingress"].pool_id]
-        user_data = boot.container_host_facts(ssh.ADMIN_USER, software, image.user_data)
+        # The default is not part of the generation, so that it can never replace a host.
+        chosen = dataclasses.replace(
+            software, unattended_upgrades=bool(host_options.unattended_upgrades)
+        )
+        user_data = boot.container_host_facts(ssh.ADMIN_USER, chosen, image.user_data)
         spec = machine.Machine(
             name=name,
             size=size,
