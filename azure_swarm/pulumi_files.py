@@ -1,6 +1,7 @@
 """Reads Pulumi.yaml and Pulumi.<stack>.yaml."""
 
 import contextlib
+import json
 import pathlib
 from collections.abc import Iterable, Mapping
 from typing import Any
@@ -9,6 +10,9 @@ import yaml
 
 from azure_swarm import user_files
 from azure_swarm.compose import documents, env_sources, errors, scalars
+
+UNSET = "<unset>"
+"""The value with which a stack leaves one of the project's variables unset."""
 
 
 def read(file: pathlib.Path) -> Any:
@@ -47,6 +51,44 @@ def list_declared(project: Mapping[str, Any]) -> dict[str, Any]:
             # The project's own settings have a default; other settings have a value.
             declared[name] = entry.get("value", entry.get("default"))
     return declared
+
+
+def find_project(start: pathlib.Path) -> pathlib.Path | None:
+    """Return the nearest Pulumi.yaml. With Pulumi's option `main`, a program runs below it."""
+    files = (folder / "Pulumi.yaml" for folder in (start, *start.parents))
+    return next(filter(pathlib.Path.exists, files), None)
+
+
+def parse_variables(setting: Any) -> Any:
+    """Return the setting `variables`, decoded if it is a JSON string, or {} if it is absent."""
+    with contextlib.suppress(TypeError, ValueError):
+        return json.loads(setting)
+    return {} if setting is None else setting
+
+
+def read_shared_variables(project: pathlib.Path | None) -> dict[str, Any]:
+    """Return the `variables` of a Pulumi.yaml, if there is one. Raise like `read`."""
+    description = read(project) if project and project.exists() else None
+    if not isinstance(description, dict):
+        return {}
+    shared = parse_variables(list_declared(description).get("variables"))
+    return shared if isinstance(shared, dict) else {}
+
+
+def merge_variables(shared: Mapping[str, Any], own: Any) -> Any:
+    """Add a stack's `variables` to the project's. Pulumi itself would replace the whole map.
+
+    A setting that is no map, or that is encrypted as a whole, is returned as it is.
+    """
+    entries = parse_variables(own)
+    if not isinstance(entries, dict) or entries.keys() == {"secure"}:
+        return own
+    return drop_unset({**shared, **entries})
+
+
+def drop_unset(variables: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the variables that a stack does not unset."""
+    return {name: value for name, value in variables.items() if value != UNSET}
 
 
 def group_applications(entries: Iterable[str]) -> dict[str, list[str]]:

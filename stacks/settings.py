@@ -13,14 +13,13 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, NotRequired
 
 import pulumi
-import yaml
 
 from azure_swarm import defaults, pulumi_files
 from azure_swarm.components import cluster_settings, inputs, validators
 from azure_swarm.components.azure import backups, budget, key_vault, logs, outages
 from azure_swarm.components.network import region
 from azure_swarm.components.package import component
-from azure_swarm.compose import scalars
+from azure_swarm.components.swarm.variables import stack_variables
 from azure_swarm.releases import requests
 
 # No valid value is this long. YAML aliases can expand a few lines into a value of gigabytes.
@@ -266,16 +265,9 @@ def list_unknown_keys(
 
 
 def _list_declared_keys() -> list[str]:
-    """List the config keys that the nearest Pulumi.yaml declares.
-
-    Parent directories are searched too, because Pulumi's `main` option runs the program in a
-    subdirectory.
-    """
-    here = pathlib.Path.cwd()
-    for folder in (here, *here.parents):
-        if (file := folder / "Pulumi.yaml").exists():
-            return list(pulumi_files.list_declared(pulumi_files.read(file)))
-    return []
+    """List the config keys that the nearest Pulumi.yaml declares."""
+    file = pulumi_files.find_project(pathlib.Path.cwd())
+    return list(pulumi_files.list_declared(pulumi_files.read(file))) if file else []
 
 
 def _read_value(
@@ -312,36 +304,11 @@ def _read_value(
         checks.require(field, value, inputs.describe(kind))
     elif isinstance(value, list):
         value = tuple(value)
+    elif field == "variables" and isinstance(value, dict):
+        return stack_variables.add_shared(stack_variables.hide_encrypted(value))
     elif field == "variables" and pulumi.runtime.is_config_secret(config.full_key(key)):
-        return _hide_encrypted(value)
+        return inputs.Hidden(value)
     return _hide(field, value)
-
-
-def _hide_encrypted(variables: Any) -> Any:
-    """Mark each variable as hidden unless its value is in plain text in the stack's config file.
-
-    Pulumi only reports that a setting contains an encrypted entry, not which entry it is.
-    """
-    if not isinstance(variables, dict):
-        return inputs.Hidden(variables)
-    shown = _read_written_variables()
-    hidden = {}
-    for name, value in variables.items():
-        text = scalars.format_scalar(value)
-        hidden[name] = value if shown.get(name) == text else inputs.Hidden(text)
-    return hidden
-
-
-def _read_written_variables() -> Mapping[str, object]:
-    """Return `variables` as written in the stack's config file, or an empty map if not found."""
-    file = pathlib.Path(f"Pulumi.{pulumi.get_stack()}.yaml")
-    try:
-        config = yaml.load(file.read_bytes(), yaml.BaseLoader)["config"]
-        return dict(
-            config.get("variables") or config[f"{pulumi.get_project()}:variables"]
-        )
-    except OSError, yaml.YAMLError, LookupError, TypeError, ValueError:
-        return {}
 
 
 def _hide(field: str, value: Any) -> Any:

@@ -13,7 +13,7 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import defaults
+from azure_swarm import defaults, pulumi_files
 from azure_swarm.compose import (
     conversion,
     documents,
@@ -24,6 +24,7 @@ from azure_swarm.compose import (
     local_files,
     model,
     readers,
+    scalars,
     secret_texts,
     stand_ins,
     versions,
@@ -225,7 +226,7 @@ def _convert_project(
 ) -> conversion.StackSpec:
     """Check a loaded project against the options, and convert it."""
     if options.variables and project.options.rules.overrides_env_files:
-        env_files.override(project, _read_setting(options.variables, "variables"))
+        env_files.override(project, _read_variables(options.variables))
     for notice in notices:
         project.add(notice)
 
@@ -256,7 +257,7 @@ def _make_options(
     rules = defaults.Defaults(defaults.LATEST if is_check else defaults.OLDEST)
     if options.variables:
         rules = _read_defaults(options.variables)
-        given |= _read_setting(options.variables, "variables")
+        given |= _read_variables(options.variables)
         secrets = _read_setting(options.variables, "secrets")
         paths = _read_setting(options.variables, env_sources.SETTING)
         samples = dict.fromkeys(paths, env_sources.encode(env_sources.ENCRYPTED))
@@ -276,6 +277,15 @@ def _make_options(
         rules=rules,
     )
     return loading, notices
+
+
+def _read_variables(file: pathlib.Path) -> dict[str, str]:
+    """Return the variables of a stack's file, together with those of its project."""
+    own = _read_setting(file, "variables")
+    project = pulumi_files.find_project(file.absolute().parent)
+    shared = pulumi_files.read_shared_variables(project)
+    merged = pulumi_files.merge_variables(shared, own)
+    return {name: scalars.format_scalar(value) for name, value in merged.items()}
 
 
 def _read_setting(file: pathlib.Path, setting: str) -> dict[str, str]:

@@ -47,7 +47,8 @@ class _Reader:
 
     def load(self) -> compose.Project:
         """Load the files with the stand-ins so far."""
-        given = {**self.invented.variables, **self._settings.get("variables", {})}
+        variables = pulumi_files.drop_unset(self._settings.get("variables", {}))
+        given = {**self.invented.variables, **variables}
         given[env_files.ABSENT] = "\n".join(self.absent)
         version = int(self._settings.get(defaults.SETTING, defaults.OLDEST))
         return compose.load(
@@ -128,6 +129,10 @@ def read_settings(folder: pathlib.Path, stack: str) -> dict[str, Any]:
         # `pulumi config set` writes JSON as text.
         with contextlib.suppress(KeyError, TypeError, ValueError):
             settings[key] = json.loads(settings[key])
+    if isinstance(own := settings.get("variables"), dict):
+        # The program gets these settings, so they keep the entries that unset a variable.
+        shared = pulumi_files.read_shared_variables(folder / "Pulumi.yaml")
+        settings["variables"] = shared | own
     decrypted = {
         key: pulumi_files.decrypt_setting(key, value)
         for key, value in settings.items()

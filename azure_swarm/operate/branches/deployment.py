@@ -17,7 +17,7 @@ from typing import Any
 
 from pulumi import automation
 
-from azure_swarm import compose, hints, operate
+from azure_swarm import compose, hints, operate, pulumi_files
 from azure_swarm.components import cluster_settings, inputs
 from azure_swarm.components.swarm import applications, compose_stack, swarm_cluster
 from azure_swarm.components.swarm.branches import checks, isolation, program
@@ -76,6 +76,12 @@ class Checkout:
             values[name] = inputs.Hidden(text) if is_secret else text
         return values
 
+    def _read_variables(self) -> dict[str, str]:
+        """Return the stack's decrypted variables, together with those of the project."""
+        project = self._stack.project.folder / "Pulumi.yaml"
+        shared = pulumi_files.read_shared_variables(project)
+        return dict(pulumi_files.merge_variables(shared, self._read_map("variables")))
+
     def read(self, name: str, nodes: Sequence[ApiObject]) -> isolation.Branch:
         """Load the compose files as a preview environment, or raise a `ToolError` if invalid."""
         folder = self._stack.project.folder
@@ -98,7 +104,7 @@ class Checkout:
             branch = isolation.read(
                 name,
                 files,
-                variables={**self._read_map("variables"), **passed.variables},
+                variables={**self._read_variables(), **passed.variables},
                 secrets={**self._read_map("secrets"), **passed.plain_secrets},
                 allow_outside=bool(self._read("composeAllowOutside")),
                 exposed=served.get("outputs", {}).get("exposed", ()),

@@ -6,9 +6,9 @@ from typing import Any
 
 import pulumi
 
-from azure_swarm import values
+from azure_swarm import pulumi_files, values
 from azure_swarm.components import inputs
-from azure_swarm.components.swarm.variables import missing_outputs
+from azure_swarm.components.swarm.variables import missing_outputs, stack_variables
 from azure_swarm.compose import interpolation, scalars, secret_texts
 
 Variables = Mapping[str, str | int | pulumi.Output[Any]]
@@ -23,12 +23,13 @@ def make_environment(variables: Variables) -> interpolation.Variables:
     """Convert compose variables to strings, with placeholders for secrets and outputs.
 
     The conversion is needed because `pulumi config set` stores some values as numbers or
-    booleans.
+    booleans. A value that the stack stores encrypted is a secret, however it was passed.
     """
     if isinstance(variables, interpolation.Variables):
         return variables
     environment = interpolation.Variables()
-    for name, value in variables.items():
+    given = stack_variables.hide_encrypted(pulumi_files.drop_unset(variables))
+    for name, value in given.items():
         placeholder = secret_texts.make_placeholder(name)
         if isinstance(value, pulumi.Output):
             environment.outputs[name] = value
