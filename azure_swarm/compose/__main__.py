@@ -284,8 +284,8 @@ def _read_variables(file: pathlib.Path) -> dict[str, str]:
     own = _read_setting(file, "variables")
     project = pulumi_files.find_project(file.absolute().parent)
     shared = pulumi_files.read_shared_variables(project)
-    merged = pulumi_files.merge_variables(shared, own)
-    return {name: scalars.format_scalar(value) for name, value in merged.items()}
+    texts = {name: scalars.format_scalar(value) for name, value in shared.items()}
+    return dict(pulumi_files.merge_variables(texts, own))
 
 
 def _read_setting(file: pathlib.Path, setting: str) -> dict[str, str]:

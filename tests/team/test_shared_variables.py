@@ -103,7 +103,7 @@ def test_the_commands_read_the_programs_variables(fast_lab):
     convert = "convert compose.yaml --as-deployed --variables deploy/Pulumi.dev.yaml"
 
     deployed = ada.release("v1")
-    converted = ada.must(f"compose {convert}", cloud=None)
+    converted = ada.must(f"compose {convert} --stack notes", cloud=None)
     notes = {}
     for name in ("A", "C"):
         with mock.patch("sys.stdin", io.TextIOWrapper(io.BytesIO(b"value"))):
