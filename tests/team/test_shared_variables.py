@@ -104,6 +104,8 @@ def test_the_commands_read_the_programs_variables(fast_lab):
 
     deployed = ada.release("v1")
     converted = ada.must(f"compose {convert} --stack notes", cloud=None)
+    ada.write(".env", "")
+    ada.must("env import")
     notes = {}
     for name in ("A", "C"):
         with mock.patch("sys.stdin", io.TextIOWrapper(io.BytesIO(b"value"))):
