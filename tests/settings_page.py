@@ -36,7 +36,7 @@ _TITLES = {
     "vault": "Key vault",
 }
 # Pulumi has no type for a list of numbers and strings, or for a boolean that may be `auto`.
-_UNTYPED = ("publicPorts", "accessLogs")
+_UNTYPED = ("publicPorts", "accessLogs", "unattendedUpgrades")
 
 
 def describe_groups():

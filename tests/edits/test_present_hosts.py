@@ -28,7 +28,7 @@ def list_machines(changes):
 def test_other_files_replace_no_host(stack):
     tasks = stack.project.list_tasks()
 
-    for settings in ({"unattendedUpgrades": True, "metadataForContainers": True}, {}):
+    for settings in ({"unattendedUpgrades": False, "metadataForContainers": True}, {}):
         stack.configure(**settings)
         update = stack.project.up()
 

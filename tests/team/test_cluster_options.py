@@ -134,7 +134,8 @@ def test_a_cluster_of_0_4_0_keeps_its_resources_and_tasks(lab, tmp_path):
     upgraded = program.list_urns()
 
     assert "urn:pulumi:dev::notes::azure-swarm:components:Cluster::shop" in upgraded
-    assert before < upgraded
+    # The jump host is replaced by one that installs security upgrades.
+    assert {urn for urn in before if "::shop-net-jump-" not in urn} < upgraded
     assert set(program.machines.swarm.objects.tasks) == tasks
 
 

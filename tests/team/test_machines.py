@@ -376,6 +376,11 @@ def test_plain_pulumi_and_drift_on_the_real_engine(lab, monkeypatch):
     team.assert_settled()
 
 
+def _list_swarm_hosts(records):
+    """List the VMs without the jump host, which is replaced to install security upgrades."""
+    return [one for one in records.list_of(topology.MACHINE) if "jump" not in one.name]
+
+
 @pytest.mark.long
 @pytest.mark.parametrize(
     "code", [_TRANSFORM, _TRANSFORMATION], ids=["transform", "transformation"]
@@ -387,12 +392,12 @@ def test_the_upgrade_keeps_transformed_machines(lab, tmp_path, code):
     ada.write("deploy/__main__.py", f"import pulumi\n{code}\n{program}")
     old.must(ada, "up --yes")
     records = store.Store(lab._records)
-    machines = records.list_of(topology.MACHINE)
+    machines = _list_swarm_hosts(records)
 
     ada.must("up --yes")
 
     assert {one.inputs["tags"]["costCenter"] for one in machines} == {"7"}
-    assert records.list_of(topology.MACHINE) == machines
+    assert _list_swarm_hosts(records) == machines
     assert "No changes" in ada.must("preview").text
 
 
@@ -422,17 +427,17 @@ def test_the_hosts_of_0_4_0_stay_until_one_is_rebuilt(lab, tmp_path):
     ada = old.start(lab, _SERVICES, volumes=notes.VOLUMES)
     old.must(ada, "up --yes")
     records = store.Store(lab._records)
-    machines = records.list_of(topology.MACHINE)
+    machines = _list_swarm_hosts(records)
 
     ada.compose(_SERVICES | {"more": _SERVICES["web"]}, volumes=notes.VOLUMES)
     ada.must("up notes --yes")
     ada.must("up --yes")
-    assert records.list_of(topology.MACHINE) == machines
+    assert _list_swarm_hosts(records) == machines
 
     (name,) = [one.name for one in machines if "manager" in one.name]
     ada.set("dev", replaceHosts=[name])
     ada.must("up --yes")
     ada.set("dev", replaceHosts=None)
-    rebuilt = records.list_of(topology.MACHINE)
+    rebuilt = _list_swarm_hosts(records)
     ada.must("up --yes")
-    assert records.list_of(topology.MACHINE) == rebuilt != machines
+    assert _list_swarm_hosts(records) == rebuilt != machines

@@ -150,8 +150,8 @@ def test_an_own_program_keeps_secrets_and_shared_variables(lab):
 
     program.up()
 
-    (service,) = program.machines.swarm.objects.services.values()
-    assert read_variables(service["Spec"]) == {"OPEN_SIGNUP": "false", "MAIL_KEY": KEY}
+    (spec,) = program.machines.swarm.objects.list_specs()
+    assert read_variables(spec) == {"OPEN_SIGNUP": "false", "MAIL_KEY": KEY}
     state = program.pulumi("stack export")
     assert "OPEN_SIGNUP=false" in state
     assert KEY not in state

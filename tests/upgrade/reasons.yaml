@@ -20,3 +20,15 @@
 - environment: *old-monitoring
   resource: output stacks.monitoring.*
   reason: These outputs are the digests of the rebuilt monitoring images.
+- environment: &without-upgrades >-
+    6c9ab74/dev 6c9ab74/smallest 6c9ab74/uat
+    f74b921/dev f74b921/smallest f74b921/uat
+    3997c0c/dev 3997c0c/smallest 3997c0c/uat
+    b2562df/dev b2562df/smallest b2562df/uat
+    edb76f0/dev edb76f0/smallest edb76f0/uat
+    b4495a7/dev b4495a7/smallest b4495a7/uat b4495a7/clients
+  resource: "* net-jump-*"
+  reason: Hosts install security upgrades by default, and a jump host gets its files only when it boots.
+- environment: *without-upgrades
+  resource: output access.jump*
+  reason: These outputs are the name and the IP address of the new jump host.

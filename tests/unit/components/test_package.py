@@ -61,7 +61,12 @@ def test_the_inputs_of_an_environment_are_the_settings_but_those_that_the_page_n
     assert taken.keys() <= settings.keys()
     assert settings.keys() - taken.keys() == set(re.findall(r"`(\w+)`", paragraph))
     others = [key for key in taken if taken[key]["type"] != settings[key].get("type")]
-    assert sorted(others) == ["accessLogs", "applications", "publicPorts"]
+    assert sorted(others) == [
+        "accessLogs",
+        "applications",
+        "publicPorts",
+        "unattendedUpgrades",
+    ]
 
 
 def test_an_environment_has_the_defaults_of_the_settings():
