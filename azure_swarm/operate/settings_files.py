@@ -132,6 +132,10 @@ def read_all(
     if runs_our_program(folder):
         for given in (_read_declared(folder), read(stack, folder, file)):
             settings |= {key: item for key, item in given.items() if item is not None}
+        shared = pulumi_files.read_shared_variables(folder / projects.FILE)
+        settings["variables"] = pulumi_files.merge_variables(
+            shared, settings["variables"]
+        )
     if not settings["location"]:
         version = defaults.parse(settings[defaults.SETTING])
         configured = defaults.normalize_region(settings.get("azure-native:location"))

@@ -30,7 +30,9 @@ from azure_swarm.components.swarm.services import (
 )
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.components.swarm.variables import (
+    stack_variables,
     untracked_files,
+    variable_upgrade,
 )
 from azure_swarm.components.swarm.volumes import disk_volumes, image_volumes
 from azure_swarm.compose import env_sources, stand_ins
@@ -134,11 +136,11 @@ def read(
     }
 
     def read_with(invented: Mapping[str, str]) -> Applications:
-        given = dataclasses.replace(
-            settings, variables={**invented, **settings.variables}
-        )
+        variables = stack_variables.complete(settings.variables)
+        given = dataclasses.replace(settings, variables={**invented, **variables})
         loaded = loader.Loader(files, given, rules)
         projects = loaded.projects
+        variable_upgrade.refuse_changes(projects, variables, update)
         routes = _make_routes(projects, site_options, is_alone=is_alone)
         applications = _convert(
             projects, plan, hosts, routes, site_options, disk_name, registries
