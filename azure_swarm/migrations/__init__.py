@@ -1,7 +1,7 @@
 """Reads what earlier releases have stored, so that all other code knows only today's shapes.
 
 There is one module for each storage format. It has the code for the data that no later format
-has. `older_defaults` and `project_names` serve the stacks that had older defaults.
+has. The other modules keep a behaviour of 0.6.0 from changing an older stack without consent.
 Nothing here imports Pulumi, a component or a command: callers pass in what they have read.
 """
 

@@ -58,7 +58,9 @@ class Provider(base.Provider):
     token = "swarm"
     secret_inputs = ["operator_private_key"]
 
-    def __init__(self, name: str, args: ProviderArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ProviderArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -85,7 +87,12 @@ class SshAuthority(base.Resource):
     operator_private_key: pulumi.Output[str]
     """The operator's private key, in OpenSSH format."""
 
-    def __init__(self, name: str, args: SshAuthorityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: SshAuthorityArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -114,7 +121,12 @@ class HostIdentity(base.Resource):
     certificate: pulumi.Output[str]
     """The host's certificate, in OpenSSH format."""
 
-    def __init__(self, name: str, args: HostIdentityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: HostIdentityArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -136,7 +148,12 @@ class RandomToken(base.Resource):
     hash: pulumi.Output[str]
     """The token's bcrypt hash, for use in htpasswd files."""
 
-    def __init__(self, name: str, args: RandomTokenArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: RandomTokenArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -158,7 +175,12 @@ class FixedOutput(base.Resource):
     value: pulumi.Output[str]
     """The last known value of `output`."""
 
-    def __init__(self, name: str, args: FixedOutputArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: FixedOutputArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -183,7 +205,12 @@ class GroupShare(base.Resource):
     name: pulumi.Output[str]
     """The group's name."""
 
-    def __init__(self, name: str, args: GroupShareArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: GroupShareArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -215,7 +242,12 @@ class RegistryPassword(base.Resource):
     creation_time: pulumi.Output[str]
     """The time when Azure created the password, which distinguishes it from a later password in the same slot."""
 
-    def __init__(self, name: str, args: RegistryPasswordArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: RegistryPasswordArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -250,7 +282,9 @@ class ImageCopy(base.Resource):
     source_digest: pulumi.Output[str]
     """The digest of the source."""
 
-    def __init__(self, name: str, args: ImageCopyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ImageCopyArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -275,7 +309,12 @@ class ServerCertificate(base.Resource):
     private_key: pulumi.Output[str]
     """The server's private key."""
 
-    def __init__(self, name: str, args: ServerCertificateArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: ServerCertificateArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -299,7 +338,12 @@ class MachineSettings(base.Resource):
 
     token = "swarm:index:MachineSettings"
 
-    def __init__(self, name: str, args: MachineSettingsArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: MachineSettingsArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -343,7 +387,9 @@ class HostReady(base.Resource):
     memory_bytes: pulumi.Output[int]
     """The host's total memory in bytes."""
 
-    def __init__(self, name: str, args: HostReadyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: HostReadyArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -378,7 +424,12 @@ class HostSoftware(base.Resource):
     token = "swarm:index:HostSoftware"
     secret_inputs = ["config"]
 
-    def __init__(self, name: str, args: HostSoftwareArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: HostSoftwareArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -400,7 +451,9 @@ class HostText(base.Resource):
     token = "swarm:index:HostText"
     secret_inputs = ["text"]
 
-    def __init__(self, name: str, args: HostTextArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: HostTextArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -419,7 +472,12 @@ class HostOperators(base.Resource):
 
     token = "swarm:index:HostOperators"
 
-    def __init__(self, name: str, args: HostOperatorsArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: HostOperatorsArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -456,7 +514,12 @@ class AttachedDisk(base.Resource):
     added_at: pulumi.Output[Mapping[str, Any]]
     """The time at which an update added each volume. Older backups do not contain it."""
 
-    def __init__(self, name: str, args: AttachedDiskArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: AttachedDiskArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -484,7 +547,12 @@ class BackupSchedule(base.Resource):
     lost_disk: pulumi.Output[bool]
     """Whether a refresh has found the disk deleted, and with it a role of the vault."""
 
-    def __init__(self, name: str, args: BackupScheduleArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        args: BackupScheduleArgs,
+        opts: pulumi.ResourceOptions | None = None,
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -512,7 +580,9 @@ class Container(base.Resource):
     container_id: pulumi.Output[str]
     """The container's id."""
 
-    def __init__(self, name: str, args: ContainerArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ContainerArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -562,7 +632,9 @@ class Swarm(base.Resource):
     unlock_key: pulumi.Output[str]
     """The key that unlocks managers after a restart, or empty if `autolock` is disabled."""
 
-    def __init__(self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -599,7 +671,9 @@ class SwarmNode(base.Resource):
     address: pulumi.Output[str]
     """The node's IP address in the subnet."""
 
-    def __init__(self, name: str, args: SwarmNodeArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: SwarmNodeArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -627,7 +701,9 @@ class Network(base.Resource):
     replaced: pulumi.Output[Sequence[Any]]
     """The ids of the old networks that this network replaces, which Pulumi deletes later."""
 
-    def __init__(self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -658,7 +734,9 @@ class Config(base.Resource):
     """The object's name in the swarm. It includes a hash of the content, unless an existing object was adopted under
     the base name."""
 
-    def __init__(self, name: str, args: ConfigArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ConfigArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -693,7 +771,9 @@ class Secret(base.Resource):
     """The object's name in the swarm. It includes a hash of the content, unless an existing object was adopted under
     the base name."""
 
-    def __init__(self, name: str, args: SecretArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: SecretArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)
 
 
@@ -744,5 +824,7 @@ class Service(base.Resource):
     """The image in the live service's spec, including the digest if its tag was resolved. If an older state is missing
     this output, the next update or refresh adds it."""
 
-    def __init__(self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+    def __init__(
+        self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None
+    ) -> None:
         super().__init__(name, args, opts)

@@ -1,6 +1,6 @@
 generations:
   manager-0: 9623b5
-  net-jump: 0b8313
+  net-jump: 6a8c6d
   worker-0: 9623b5
   worker-1: 9623b5
 resources:
