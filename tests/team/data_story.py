@@ -4,7 +4,7 @@ import contextlib
 import re
 import shlex
 
-from tests.team import starting_points
+from tests.team import released_version, starting_points
 from tests.team.lab import FAST
 
 UP = "up --yes"
@@ -87,3 +87,19 @@ class Story:
     def _observe(self):
         specs = self.lab.specs()
         return {name: (repr(specs[name]), self.lab.tasks(name)) for name in specs}
+
+
+class UpgradeStory(Story):
+    """0.5.0 deploys the services with version 2 of its defaults. It needs the real Pulumi."""
+
+    def _start(self, lab, settings, declared, services):
+        self.old = released_version.ReleasedVersion("b4495a7", lab.folder / "old")
+        self.ada = self.old.start(lab, {"db": service()})
+        self.ada.set("dev", defaultsVersion=2, **settings)
+        self.edit(**services)
+        return self.old.must(self.ada, UP).text, self.ada, self.services
+
+    def consent(self):
+        """Commit the setting that lets this version update the stack."""
+        released_version.consent(self.ada, "dev")
+        self.ada.commit()

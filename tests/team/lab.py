@@ -44,6 +44,7 @@ from tests.team import checkouts, images
 from tests.upgrade import world
 
 FAST = {"update_config": {"monitor": "1s"}}
+PAUSING = {"update_config": {"monitor": "1s", "failure_action": "pause"}}
 WEB = {"build": "web", "deploy": FAST}
 _INIT = (
     "init --location swedencentral --ci github --pin git+https://example.org/a.git@1"

@@ -10,8 +10,7 @@ import pulumi
 from azure_swarm import AccessOptions, Cluster, ComposeStack, SwarmCluster, read_compose_files
 from azure_swarm.providers.swarm import sdk
 ACCESS = AccessOptions(operator_networks=("203.0.113.0/24",))
-ARGS = {"defaults_version": 2, "access_options": ACCESS, "public_ports": [80],
-        "applications": {"notes": "compose.yaml"}}
+ARGS = {"access_options": ACCESS, "public_ports": [80], "applications": {"notes": "compose.yaml"}}
 """
 FAST = {"update_config": {"monitor": "1s"}}
 WEB = {"image": "nginx:1.27", "ports": ["80:80"], "deploy": {"replicas": 2, **FAST}}

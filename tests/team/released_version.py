@@ -54,6 +54,12 @@ class ReleasedVersion:
         return load(file, person)
 
 
+def consent(person, *stacks):
+    """Agree to the first update of stacks that were deployed with older defaults."""
+    for stack in stacks:
+        person.set(stack, defaultsVersion=3)
+
+
 def save(file, person, message=None):
     """Write the parts of a person's lab that are in memory, and a message, to a file."""
     state = {

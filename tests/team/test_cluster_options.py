@@ -124,13 +124,16 @@ def test_the_documented_providers_replace_the_default_ones(lab):
 @pytest.mark.long
 def test_a_cluster_of_0_4_0_keeps_its_resources_and_tasks(lab, tmp_path):
     old = released_version.ReleasedVersion("edb76f0", tmp_path / "old")
-    program = Program(lab, 'Cluster("shop", ARGS)', web=WEB, db=DB)
+    code = 'Cluster("shop", {**ARGS, "defaults_version": %d})'
+    # Without a hostname, the upgrade would restart the database.
+    program = Program(lab, code % 2, web=WEB, db=DB | {"hostname": "db"})
     old.must(program.ada, "pulumi up -s dev --yes --skip-preview")
     before = program.list_urns()
     tasks = set(program.machines.swarm.objects.tasks)
+    program.write(code % 3)
 
-    program.ada.must("up notes -s dev --yes")
     program.up()
+    program.ada.must("up notes -s dev --yes")
     upgraded = program.list_urns()
 
     assert "urn:pulumi:dev::notes::azure-swarm:components:Cluster::shop" in upgraded

@@ -130,6 +130,7 @@ def test_the_rows_that_0_4_0_left_on_a_host_are_copied(lab, tmp_path):
     old.must(program.ada, "pulumi up -s dev --yes --skip-preview")
     rows = _write_rows(program)
     assert program.machines.volumes.read_disk("notes_data") == []
+    program.write(_LISTED.replace('"workers":', '"defaults_version": 3, "workers":'))
 
     program.up()
 

@@ -3,10 +3,9 @@
 import pytest
 
 from azure_swarm.engine_api import Service
-from tests.team.data_story import UP, Story, service
+from tests.team.data_story import UP, Story, UpgradeStory, service
 
 DB = service("rows:/rows", container_name="shop-db")
-OLD = {"defaultsVersion": 2}
 
 
 def list_aliases(lab, name):
@@ -14,46 +13,42 @@ def list_aliases(lab, name):
     return [alias for network in networks for alias in network["Aliases"]]
 
 
-def raise_version(story):
-    story.ada.set("dev", defaultsVersion=3)
-    story.ada.commit()
-    return story.ada.must(UP).text
+def test_a_container_name_is_an_alias(fast_lab):
+    story = Story(fast_lab, db=DB)
 
-
-def test_the_advised_version_adds_the_alias_with_one_restart(fast_lab):
-    story = Story(fast_lab, OLD, db=DB)
-    assert "defaultsVersion to 3" in story.first
-    assert list_aliases(fast_lab, "db") == ["db"]
-    before = fast_lab.machines["dev"].swarm.objects.tasks.copy()
-
-    text = raise_version(story)
-    story.ada.must(UP)
-
-    assert "shop-db" in list_aliases(fast_lab, "db")
-    assert "container_name" not in text
-    assert len(fast_lab.machines["dev"].swarm.objects.tasks.keys() - before) == 1
+    assert sorted(list_aliases(fast_lab, "db")) == ["db", "shop-db"]
+    assert "container_name" not in story.first
 
 
 @pytest.mark.long
-def test_raising_the_version_does_not_run_a_named_job_again(fast_lab):
+def test_an_upgrade_adds_the_alias_with_one_restart_and_runs_no_named_job(lab):
     command = ["sh", "-c", "exit 0"]
     fill = service(restart="on-failure", entrypoint=command, container_name="shop-fill")
-    story = Story(fast_lab, OLD, db=DB, fill=fill)
+    story = UpgradeStory(lab, db=DB, fill=fill)
+    assert list_aliases(lab, "db") == ["db"]
+    before = set(lab.machines["dev"].swarm.objects.tasks)
+    story.consent()
 
-    raise_version(story)
+    story.ada.must(UP)
+    story.ada.must(UP)
 
-    assert len(fast_lab.tasks("notes_fill", state="complete")) == 1
+    assert "shop-db" in list_aliases(lab, "db")
+    assert len(lab.machines["dev"].swarm.objects.tasks.keys() - before) == 1
+    assert len(lab.tasks("notes_fill", state="complete")) == 1
 
 
 @pytest.mark.long
-def test_raising_the_version_keeps_a_rollback(fast_lab):
+def test_an_upgrade_adds_the_alias_and_keeps_a_rollback(lab):
     web = {"build": "web", "container_name": "shop-web", "volumes": []}
-    story = Story(fast_lab, OLD, db=DB, web=web)
-    image = Service(fast_lab.specs()["notes_web"]).image
-    story.ada.release("v2")
-    story.ada.must("rollback --yes")
+    story = UpgradeStory(lab, web=web)
+    image = Service(lab.specs()["notes_web"]).image
+    story.ada.code("v2")
+    story.ada.commit()
+    story.old.must(story.ada, UP)
+    story.old.must(story.ada, "rollback --yes")
+    story.consent()
 
-    raise_version(story)
+    story.ada.must(UP)
 
-    assert Service(fast_lab.specs()["notes_web"]).image == image
-    assert "shop-web" in list_aliases(fast_lab, "web")
+    assert Service(lab.specs()["notes_web"]).image == image
+    assert "shop-web" in list_aliases(lab, "web")

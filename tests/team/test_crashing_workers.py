@@ -7,11 +7,12 @@ from unittest import mock
 
 import pytest
 
+from azure_swarm.components.swarm.services import worker_watch
 from azure_swarm.engine_api import Service
 from azure_swarm.operate.health import inspection
-from tests import variations
 from tests.doubles import memory_services, virtual_time
 from tests.team import notes
+from tests.team.data_story import UpgradeStory
 from tests.team.lab import FAST, WEB
 
 _EPOCH = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC).timestamp()
@@ -97,12 +98,12 @@ def test_only_built_workers_are_watched_and_all_at_once(fast_lab):
 
 
 @pytest.mark.long
-def test_raising_the_version_changes_no_worker_and_keeps_a_rollback(fast_lab):
-    ada = start(fast_lab, {"worker": worker()}, defaultsVersion=2)
-    ada.release("v2")
-    ada.must("rollback --yes")
+def test_a_new_watch_changes_no_worker_and_keeps_a_rollback(fast_lab):
+    with mock.patch.object(worker_watch, "find_seconds", return_value=None):
+        ada = start(fast_lab, {"worker": worker()})
+        ada.release("v2")
+        ada.must("rollback --yes")
     before = fast_lab.specs()["notes_worker"], fast_lab.tasks("notes_worker")
-    ada.set("dev", defaultsVersion=3)
 
     seconds = time_command(ada, "up --yes")
 
@@ -112,18 +113,19 @@ def test_raising_the_version_changes_no_worker_and_keeps_a_rollback(fast_lab):
 
 
 @pytest.mark.long
-def test_the_watch_of_a_raised_version_is_no_drift_and_applies_to_the_next_release(lab):
-    ada = start(lab, {"worker": worker()}, defaultsVersion=2)
+def test_the_watch_of_an_upgrade_is_no_drift_and_applies_to_the_next_release(lab):
+    story = UpgradeStory(lab, worker=worker(volumes=[]))
+    ada = story.ada
     tasks = lab.tasks("notes_worker")
-    ada.set("dev", defaultsVersion=3)
+    story.consent()
 
-    raised = ada.must("up --yes")
+    upgraded = ada.must("up --yes")
     ada.must("drift")
     change(ada, worker=worker(_CRASHES))
 
-    # docs/upgrade.md: the image is built once more, but its service does not change.
-    assert "service notes_worker" not in raised.text
-    assert "Rollout" not in raised.text
+    # The image is built once more, but its service does not change.
+    assert "service notes_worker" not in upgraded.text
+    assert "Rollout" not in upgraded.text
     assert lab.tasks("notes_worker") == tasks
     assert _RESTORED in ada.run("up --yes").text
 
@@ -192,20 +194,17 @@ def change_late(ada, script, **keys):
     change(ada, web=_SLOW, worker=worker(script, deploy=FAST, **keys))
 
 
-@pytest.mark.parametrize(("version", "code"), variations.first([(3, 1), (2, 0)]))
-def test_a_late_crash_is_quoted_and_the_advised_rollback_ends_it(
-    fast_lab, version, code
-):
-    ada = start(fast_lab, {"web": _SLOW, "worker": worker()}, defaultsVersion=version)
+def test_a_late_crash_is_quoted_and_the_advised_rollback_ends_it(fast_lab):
+    ada = start(fast_lab, {"web": _SLOW, "worker": worker()})
     change_late(ada, _CRASHES)
 
     updated = ada.run("up --yes --json")
     rollback = re.search(r"release 1, run 'azure-swarm (.*?)'", updated.text)[1]
     rolled_back = ada.must(f"{rollback} --yes", cloud=None)
 
-    assert updated.code == code
+    assert updated.code == 1
     assert _FAILING in updated.text
-    assert updated.json.get("error") == (_FAILING if code else None)
+    assert updated.json["error"] == _FAILING
     assert rolled_back.last.startswith("Healthy. Release 1,")
     assert read_script(fast_lab) == "work"
 

@@ -47,11 +47,8 @@ def test_down_continues_if_the_backups_cannot_be_listed(ada, monkeypatch):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("version", "code"), [(1, 0), (2, 1)])
-def test_unchecked_backups_fail_doctor_only_with_new_defaults(
-    ada, monkeypatch, version, code
-):
-    ada.set("dev", protect=True, defaultsVersion=version)
+def test_unchecked_backups_fail_doctor(ada, monkeypatch):
+    ada.set("dev", protect=True)
     ada.must("up --yes")
     monkeypatch.setattr(
         inspection,
@@ -66,7 +63,7 @@ def test_unchecked_backups_fail_doctor_only_with_new_defaults(
 
     result = ada.run("doctor --json")
 
-    assert result.code == code
+    assert result.code == 1
     assert "AuthorizationFailed" in result.json["skipped"][0]
 
 

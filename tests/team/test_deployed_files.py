@@ -8,10 +8,11 @@ import pytest
 from azure_swarm.engine_api import Service
 from azure_swarm.releases import deployed_files, outcomes
 from tests import variations
-from tests.team import ahead, notes, starting_points
+from tests.team import ahead, notes, released_version, starting_points
 from tests.team.ahead import DATABASE, KEEP, KEYED, PROMOTE, UP, WORKER
 from tests.team.lab import WEB
 from tests.team.model import kills
+from tests.upgrade import team as recorded_team
 
 WAITING = "keeps its deployed files"
 
@@ -290,34 +291,14 @@ def test_a_port_closes_only_if_main_has_not_moved_it(fast_lab, published, code):
 
 
 @pytest.mark.long
-def test_older_defaults_deploy_the_checkout_after_a_warning(fast_lab):
-    ada = ahead.start(fast_lab, {"web": KEYED}, defaultsVersion=2)
-    ada.compose({"web": KEYED | {"command": ["new"]}})
-    ada.commit()
-    specs = fast_lab.specs("prod")
+def test_the_first_update_after_older_defaults_keeps_the_deployed_files(lab):
+    bob = recorded_team.restore("b4495a7/team-defaults-2", lab)
+    running = lab.running("prod")
+    bob.compose({"web": WEB})
+    released_version.consent(bob, "prod")
 
-    declined = ada.run("up -s prod", answer="no")
-    assert (
-        "This checkout differs from the deployed files of application 'notes' in compose.yaml. "
-        "This update deploys these edits with the running images."
-    ) in ahead.unwrap(declined.asked[0])
-    ahead.restore(ada, declined)
-    assert "differs" not in ada.must(UP).text
-    assert fast_lab.specs("prod") == specs
-
-    ada.git("restore", ".")
-    ada.must(UP)
-    assert Service(fast_lab.specs("prod")["notes_web"]).container["Args"] == ["new"]
-
-
-@pytest.mark.long
-def test_raising_the_defaults_takes_effect_at_once(fast_lab):
-    ada = get_ahead(fast_lab, defaultsVersion=2)
-    running = fast_lab.running("prod")
-    ada.set("prod", defaultsVersion=3)
-
-    assert WAITING in ada.must(UP).text
-    assert fast_lab.running("prod") == running
+    assert WAITING in bob.must(UP).text
+    assert lab.running("prod") == running
 
 
 @pytest.mark.long
@@ -471,9 +452,9 @@ def test_a_release_that_changed_no_service_leaves_the_files(fast_lab):
 
 
 @starting_points.shared
-def approve_older_release(lab, **settings):
+def approve_older_release(lab):
     """Release 2 is approved, and release 3 has another migration."""
-    ada = ahead.start(lab, ahead.MIGRATED, ahead.SCHEMA, **settings)
+    ada = ahead.start(lab, ahead.MIGRATED, ahead.SCHEMA)
     ada.release("v2", "test")
     ada.write("sql/V2.sql", "ALTER TABLE notes RENAME body TO content;")
     ada.release("v3", "test")
@@ -500,11 +481,11 @@ def test_a_promotion_refuses_the_migration_of_a_later_release(fast_lab):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("version", "option"), [(2, ""), (3, "--use-checkout")])
-def test_a_promotion_with_newer_files_names_them(fast_lab, version, option):
-    ada = approve_older_release(fast_lab, defaultsVersion=version)
+def test_a_promotion_with_newer_files_names_them(fast_lab):
+    ada = approve_older_release(fast_lab)
+    line = "promote --from test -s prod --release 2 --use-checkout"
 
-    result = ada.must(f"promote --from test -s prod --release 2 {option}", answer="yes")
+    result = ada.must(line, answer="yes")
 
     assert "have changed since release 2: sql/V2.sql." in ahead.unwrap(result.asked[0])
     assert ahead.list_mounted(fast_lab, "migrate") == ["V1.sql", "V2.sql"]

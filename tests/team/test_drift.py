@@ -218,7 +218,7 @@ def test_deleted_resources_and_those_of_the_users_program_are_reported(lab):
 @pytest.mark.parametrize("mirrored", [None, ["*"]])
 def test_a_moved_public_tag_is_no_drift_but_an_image_set_by_hand_is(lab, mirrored):
     ada = lab.start({"cache": {"image": "redis:8"}})
-    ada.set("dev", defaultsVersion=1, mirroredImages=mirrored or [])
+    ada.set("dev", resolveImage="always", mirroredImages=mirrored or [])
     ada.must("up --yes")
     lab.tags["redis:8"] = "second"
     ada.must("drift")

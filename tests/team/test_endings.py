@@ -154,7 +154,7 @@ def test_down_shows_its_plan_and_asks_before_it_deletes(request, kind):
 @pytest.mark.long
 def test_down_works_with_invalid_settings(fast_lab):
     ada = start(fast_lab)
-    ada.set("dev", defaultsVersion="two")
+    ada.set("dev", managers="two")
 
     ada.must("down --yes")
 

@@ -1,5 +1,6 @@
 """A team deploys the same values from every clone, with or without the env files."""
 
+import contextlib
 import io
 import re
 import subprocess
@@ -8,6 +9,7 @@ from unittest import mock
 import pytest
 
 from azure_swarm import scaffold
+from tests.team import released_version
 from tests.team.lab import FAST, WEB
 
 _BLOG = {
@@ -24,17 +26,27 @@ def get_variables(lab, service, stack="dev"):
     return lab.specs(stack)[service]["TaskTemplate"]["ContainerSpec"]["Env"]
 
 
+@contextlib.contextmanager
+def tracking(checkout, file):
+    """Let git track a file only in this block, so that no commit and no clone has it."""
+    checkout.git("add", "--force", file)
+    yield
+    checkout.git("rm", "--cached", file)
+
+
 @pytest.mark.long
-def test_a_clone_without_the_file_deploys_only_after_the_import(lab):
+def test_a_clone_without_the_file_deploys_only_after_the_import(lab, tmp_path):
+    old = released_version.ReleasedVersion("b4495a7", tmp_path / "old")
     ada = lab.start({"blog": _BLOG}, _FILES)
     untracked = ada.pulumi("up -s dev --yes --skip-preview")
     assert untracked.code
     assert "azure-swarm env import .env --cloud azure" in untracked.text
     assert lab.specs() == {}
 
-    ada.set("dev", defaultsVersion="1")
+    # With its oldest defaults, 0.5.0 deploys an untracked file.
+    old.must(ada, "up --yes")
+    released_version.consent(ada, "dev")
     ada.commit()
-    assert "which git does not track" in ada.must("up --yes").text
     tasks = lab.tasks("notes_blog")
     bob = ada.clone("bob")
     missing = bob.run("up --yes")
@@ -119,8 +131,8 @@ def test_a_state_without_the_record_is_compared_with_the_new_services(lab):
     blog = {**_BLOG, "mem_limit": "${MEMORY:-64m}", "command": "serve ${FLAG:--v}"}
     web = {**WEB, "build": {"context": "web", "args": {"A": "${A}", "B": "${B:-1}"}}}
     ada = lab.start({"blog": blog, "web": web}, {".env": _FILES[".env"] + "A=1"})
-    ada.set("dev", defaultsVersion="1")
-    ada.release("v1")
+    with tracking(ada, ".env"):
+        ada.must("up --yes")
     state = ada.pulumi("stack export -s dev").text
     assert "envEntries" in state
     ada.write("deploy/state.json", state.replace("envEntries", "unknown"))
@@ -135,11 +147,12 @@ def test_a_state_without_the_record_is_compared_with_the_new_services(lab):
 def test_a_failed_update_keeps_the_record_of_the_running_values(lab):
     web = {**WEB, "environment": ["PASSWORD"]}
     ada = lab.start({"web": web}, _FILES)
-    ada.set("dev", defaultsVersion="1")
-    ada.release("v1")
+    with tracking(ada, ".env"):
+        ada.must("up --yes")
     ada.compose({"web": WEB})
     ada.code("typo")
     assert ada.run("up --yes").code
+    assert ada.builds[-1] == "typo"
 
     assert "values of PASSWORD." in ada.clone("bob").run("up --yes").text
 
@@ -149,11 +162,12 @@ def test_storing_a_secrets_file_as_advised_restarts_nothing(lab):
     secrets = {"key": {"file": "key.txt"}}
     files = {"key.txt": "MARKER\n"}
     ada = lab.start({"web": {**WEB, "secrets": ["key"]}}, files, secrets=secrets)
-    ada.set("dev", defaultsVersion="1")
-    warned = ada.release("v1")
+    with tracking(ada, "key.txt"):
+        ada.must("up --yes")
+    refused = ada.run("up --yes")
     tasks = lab.tasks("notes_web")
 
-    advice = re.search(r"azure-swarm (pulumi .*) --cloud azure < key.txt", warned.text)
+    advice = re.search(r"azure-swarm (pulumi .*) --cloud azure < key.txt", refused.text)
     command = f"{advice[1]} < ../key.txt"
     subprocess.run(["sh", "-c", command], cwd=ada.folder / "deploy", check=True)
     (ada.folder / "key.txt").unlink()

@@ -9,7 +9,7 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import failed_runs
 from azure_swarm.releases import origins, record, versions
 from tests import variations
-from tests.team import notes, one_source, starting_points
+from tests.team import notes, one_source, released_version, starting_points
 from tests.team.lab import FAST
 from tests.team.one_source import PROMOTE, STACKS, Team
 from tests.upgrade import team as recorded_team
@@ -545,6 +545,7 @@ def test_the_holds_of_0_3_0_stay_in_force(lab):
     ada = recorded_team.restore("b2562df/team", lab)
     migrations = one_source.watch_migrations(lab)
     ada.must("rollback -s prod --yes")
+    released_version.consent(ada, "test", "prod")
     ada.must("up -s test --yes")
     assert migrations == []
 

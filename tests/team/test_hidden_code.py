@@ -297,11 +297,14 @@ def test_a_stack_without_hashes_is_told_of_outdated_code(fast_lab):
 def test_a_stack_of_0_3_0_can_be_rolled_back_and_repaired(lab, tmp_path):
     old = released_version.ReleasedVersion("b2562df", tmp_path / "old")
     files = {**_FILES, "web/Dockerfile": _HIDING}
-    ada = old.start(lab, {"migrate": _MIGRATE, "web": WEB}, files=files)
+    # Without a hostname, the upgrade would restart the service.
+    web = WEB | {"hostname": "web"}
+    ada = old.start(lab, {"migrate": _MIGRATE, "web": web}, files=files)
     for version in ("v1", "v2"):
         _change(ada, version)
         old.must(ada, UP)
     tasks = lab.tasks("notes_web")
+    released_version.consent(ada, "dev")
 
     assert _OUTDATED in ada.must(UP).text
     assert lab.tasks("notes_web") == tasks

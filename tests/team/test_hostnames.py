@@ -1,16 +1,18 @@
 """RabbitMQ stores its queues under its hostname, which must therefore outlast each task."""
 
+from unittest import mock
+
 import pytest
 
 from azure_swarm.components.swarm.services import hostnames
 from azure_swarm.engine_api import Service, Task
-from tests.team import outages, runbooks
-from tests.team.data_story import LARGER, UP, Story, service
+from tests.team import outages, runbooks, starting_points
+from tests.team.data_story import LARGER, UP, Story, UpgradeStory, service
 from tests.team.lab import WEB
 
 QUEUE = service("queues:/var/lib/rabbitmq", image="rabbitmq:4")
 NEW_NAME = hostnames.make_name("notes_queue")
-UNREAD = "its current hostname could not be read"
+UNREAD = "its current one could not be read"
 PLAIN_UP = "up -s dev --yes --skip-preview"
 
 
@@ -25,12 +27,11 @@ def scale(replicas):
     return QUEUE | {"deploy": QUEUE["deploy"] | {"replicas": replicas}}
 
 
-def deploy_with_version_2(lab, **settings):
-    web = WEB | {"volumes": []}
-    story = Story(lab, {"defaultsVersion": 2, **settings}, queue=QUEUE, web=web)
-    story.ada.set("dev", defaultsVersion=3)
-    story.ada.commit()
-    return story
+@starting_points.shared
+def deploy_without_name(lab, **settings):
+    """Deploy the queue as older defaults did, with the hostname that Docker chooses."""
+    with mock.patch.object(hostnames, "_needs_name", return_value=False):
+        return Story(lab, settings, queue=QUEUE, web=WEB | {"volumes": []})
 
 
 def test_a_new_service_keeps_its_name_across_restarts(fast_lab):
@@ -42,15 +43,8 @@ def test_a_new_service_keeps_its_name_across_restarts(fast_lab):
     assert "hostname" not in story.first
 
 
-@pytest.mark.long
-def test_an_older_version_sets_no_name(fast_lab):
-    Story(fast_lab, {"defaultsVersion": 2}, queue=QUEUE)
-
-    assert "Hostname" not in Service(fast_lab.specs()["notes_queue"]).container
-
-
 def test_a_deployed_service_keeps_the_name_of_its_container_for_good(fast_lab):
-    story = deploy_with_version_2(fast_lab)
+    story = deploy_without_name(fast_lab)
     name = read_hostname(fast_lab)
     story.ada.code("v2")
     story.ada.commit()
@@ -73,31 +67,18 @@ def test_a_deployed_service_keeps_the_name_of_its_container_for_good(fast_lab):
 
 
 @pytest.mark.long
-def test_the_name_outlasts_a_return_to_an_older_version(fast_lab):
-    story = deploy_with_version_2(fast_lab)
-    story.up()
-    tasks = fast_lab.tasks("notes_queue")
-
-    for version in (2, 3):
-        story.ada.set("dev", defaultsVersion=version)
-        story.ada.must(UP)
-
-        assert fast_lab.tasks("notes_queue") == tasks
-
-
-@pytest.mark.long
-def test_raising_the_version_does_not_run_a_finished_job_again(fast_lab):
+def test_an_upgrade_does_not_run_a_finished_job_again(lab):
     seed = service("files:/u", restart="on-failure", entrypoint=["sh", "-c", "exit 0"])
-    story = Story(fast_lab, {"defaultsVersion": 2}, web=service("files:/u"), seed=seed)
-    story.ada.set("dev", defaultsVersion=3)
+    story = UpgradeStory(lab, web=service("files:/u"), seed=seed)
+    story.consent()
 
     story.ada.must(UP)
 
-    assert len(fast_lab.tasks("notes_seed", state="complete")) == 1
+    assert len(lab.tasks("notes_seed", state="complete")) == 1
 
 
 def test_the_name_outlasts_a_disk_move_in_the_same_update(fast_lab):
-    story = deploy_with_version_2(fast_lab)
+    story = deploy_without_name(fast_lab)
     name = read_hostname(fast_lab)
     story.ada.set("dev", managerSize=LARGER)
 
@@ -107,7 +88,7 @@ def test_the_name_outlasts_a_disk_move_in_the_same_update(fast_lab):
 
 
 def test_a_new_swarm_on_the_same_disk_uses_the_same_name(fast_lab, monkeypatch):
-    story = deploy_with_version_2(fast_lab)
+    story = deploy_without_name(fast_lab)
     name = read_hostname(fast_lab)
     story.up()
 
@@ -121,7 +102,7 @@ def test_a_new_swarm_on_the_same_disk_uses_the_same_name(fast_lab, monkeypatch):
 
 @pytest.mark.long
 def test_the_managers_know_the_name_while_its_host_is_down(fast_lab, monkeypatch):
-    story = deploy_with_version_2(fast_lab, managers="3")
+    story = deploy_without_name(fast_lab, managers="3")
     name = read_hostname(fast_lab)
     outages.Outages(fast_lab, monkeypatch).stop("manager-0")
 
@@ -131,7 +112,7 @@ def test_the_managers_know_the_name_while_its_host_is_down(fast_lab, monkeypatch
 
 
 def test_a_failed_update_does_not_record_the_name_of_a_replaced_container(fast_lab):
-    story = deploy_with_version_2(fast_lab)
+    story = deploy_without_name(fast_lab)
     story.ada.code("typo")
     assert story.ada.run(UP).code
     story.ada.code("v2")
@@ -144,10 +125,10 @@ def test_a_failed_update_does_not_record_the_name_of_a_replaced_container(fast_l
 
 
 def test_the_preview_warns_if_no_container_is_left_and_its_advice_works(fast_lab):
-    story = Story(fast_lab, {"defaultsVersion": 2}, queue=QUEUE)
+    story = deploy_without_name(fast_lab)
     name = read_hostname(fast_lab)
-    story.up(queue=scale(0))
-    story.ada.set("dev", defaultsVersion=3)
+    with mock.patch.object(hostnames, "_needs_name", return_value=False):
+        story.up(queue=scale(0))
 
     preview = story.ada.must("preview").text
     output = story.up(queue=QUEUE | {"hostname": name})
@@ -170,7 +151,8 @@ def test_the_name_of_the_file_wins_and_stays_after_its_removal(fast_lab):
 
 @pytest.mark.long
 def test_the_real_engine_keeps_the_name_in_a_release_of_one_application(lab):
-    story = deploy_with_version_2(lab)
+    story = UpgradeStory(lab, queue=QUEUE)
+    story.consent()
     name = read_hostname(lab)
     assert story.ada.pulumi(PLAIN_UP).code == 0
     story.up(queue=scale(0))

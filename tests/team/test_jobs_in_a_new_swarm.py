@@ -260,7 +260,7 @@ def test_a_migration_with_an_older_secret_value_does_not_run(fast_lab, hosts):
 @pytest.mark.parametrize("is_plain", [False, True])
 def test_an_older_image_of_a_moved_tag_does_not_run(fast_lab, hosts, is_plain):
     team = one_source.Team(fast_lab, migrate=dict(PULLED))
-    team.ada.set("dev", defaultsVersion=1)
+    team.ada.set("dev", resolveImage="always")
     team.release("v1")
     fast_lab.tags["flyway:10"] = "second"
     team.fail_migration("flyway:10=second")

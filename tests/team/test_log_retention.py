@@ -3,6 +3,7 @@
 import pytest
 
 from azure_swarm.components.swarm.services import log_retention
+from tests.team import released_version
 from tests.team.lab import FAST, WEB
 
 APP = {"image": "app:1", "deploy": FAST}
@@ -22,29 +23,33 @@ def list_vms(lab):
 
 
 @pytest.mark.long
-def test_raising_the_version_names_its_restarts_and_keeps_rollbacks(lab):
+def test_a_service_of_0_5_0_gets_the_driver_with_its_next_release(lab, tmp_path):
+    old = released_version.ReleasedVersion("b4495a7", tmp_path / "old")
     own = {**APP, "logging": {"options": {"max-size": "1m"}}}
-    ada = lab.start({"web": WEB, "own": own, "exempt": APP})
-    ada.set("dev", defaultsVersion="1")
+    ada = old.start(lab, {"web": WEB, "own": own, "unchanged": APP})
+    ada.set("dev", defaultsVersion=1)
+    old.must(ada, "up --yes")
+    ada.code("v2")
+    ada.commit()
+    old.must(ada, "up --yes")
+    tasks = lab.tasks("notes_web")
+    undisturbed = (lab.tasks("notes_own"), lab.tasks("notes_unchanged"), list_vms(lab))
+    released_version.consent(ada, "dev")
+
     ada.must("up --yes")
-    ada.release("v2")
-    assert list_retained(lab) == set()
-    undisturbed = (lab.tasks("notes_own"), lab.tasks("notes_exempt"), list_vms(lab))
-    ada.set("dev", defaultsVersion="2")
-    ada.compose({"web": WEB, "own": own, "exempt": {**APP, "logging": {}}})
+    assert (list_retained(lab), lab.tasks("notes_web")) == (set(), tasks)
 
-    update = ada.must("up --yes")
-    rollback = ada.must("rollback 1 --yes")
-    repeated = ada.must("up --yes")
+    ada.must("rollback 1 --yes")
+    ada.must("up --yes")
+    assert lab.running()["web"] == "v1"
 
-    assert RESTARTS in update.text
-    assert "log driver" not in rollback.text + repeated.text
+    ada.release("v3")
+    assert list_retained(lab) == {"notes_web"}
     assert (
         lab.tasks("notes_own"),
-        lab.tasks("notes_exempt"),
+        lab.tasks("notes_unchanged"),
         list_vms(lab),
     ) == undisturbed
-    assert (list_retained(lab), lab.running()["web"]) == ({"notes_web"}, "v1")
 
 
 @pytest.mark.long

@@ -388,6 +388,7 @@ def test_the_upgrade_keeps_transformed_machines(lab, tmp_path, code):
     old.must(ada, "up --yes")
     records = store.Store(lab._records)
     machines = records.list_of(topology.MACHINE)
+    released_version.consent(ada, "dev")
 
     ada.must("up --yes")
 
@@ -423,10 +424,11 @@ def test_the_hosts_of_0_4_0_stay_until_one_is_rebuilt(lab, tmp_path):
     old.must(ada, "up --yes")
     records = store.Store(lab._records)
     machines = records.list_of(topology.MACHINE)
+    released_version.consent(ada, "dev")
 
+    ada.must("up --yes")
     ada.compose(_SERVICES | {"more": _SERVICES["web"]}, volumes=notes.VOLUMES)
     ada.must("up notes --yes")
-    ada.must("up --yes")
     assert records.list_of(topology.MACHINE) == machines
 
     (name,) = [one.name for one in machines if "manager" in one.name]

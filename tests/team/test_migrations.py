@@ -23,6 +23,7 @@ def test_a_kept_image_of_0_3_0_keeps_its_backend_port(lab, tmp_path):
     ada.code("v1")
     ada.commit()
     old.must(ada, "up --yes")
+    released_version.consent(ada, "dev")
     ada.compose(make_site(81))
 
     ada.must("up --keep-images --use-checkout --yes")

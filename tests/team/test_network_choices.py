@@ -31,7 +31,6 @@ subnet = network.Subnet(
     default_outbound_access=False,
 )
 args = {{
-    "defaults_version": {version},
     "access_options": AccessOptions(operator_networks=("203.0.113.0/24",)),
     "network_options": NetworkOptions({options}),
     "applications": {{"web": "compose.yaml"}},
@@ -60,14 +59,14 @@ class Program:
         )
         self.ada.pulumi("stack init dev")
 
-    def write(self, options="", version=3, *, hub_only=False):
-        text = _PROGRAM.format(options=options, version=version, space=self.space)
+    def write(self, options="", *, hub_only=False):
+        text = _PROGRAM.format(options=options, space=self.space)
         self.ada.write(
             "deploy/__main__.py", text.partition("args =")[0] if hub_only else text
         )
 
-    def up(self, options="", version=3):
-        self.write(options, version)
+    def up(self, options=""):
+        self.write(options)
         result = self.ada.pulumi(_UP)
         assert result.code == 0, result.text
         return result.text
@@ -222,17 +221,16 @@ def test_a_new_stack_takes_the_configured_region_and_keeps_it(fast_lab):
 
 
 @pytest.mark.long
-def test_an_older_version_warns_and_raising_it_moves_nothing(fast_lab):
+def test_the_advice_for_a_network_in_another_region_moves_nothing(fast_lab):
     program = Program(fast_lab)
+    program.up()
     program.configure("eastus2")
-    first = program.up(version=2)
 
-    second = program.up(version=3)
+    second = program.up()
     (advised,) = re.findall(r"set the input location to (\S+) in your program", second)
     third = program.up(f"location={advised}")
 
-    assert "uses the region westeurope instead of eastus2" in first
-    assert "because defaults_version is below 3" in first
+    assert "uses the region westeurope instead of eastus2" in second
     assert "azure-native:location" not in third
     assert program.list_regions() == set()
 
@@ -293,16 +291,14 @@ def test_a_new_network_does_not_ignore_the_region_of_its_provider(
 
 
 @pytest.mark.long
-def test_an_older_version_and_a_deployed_network_only_warn_of_their_provider(
-    fast_lab, monkeypatch
-):
+def test_a_deployed_network_only_warns_of_its_provider(fast_lab, monkeypatch):
     _use_provider(monkeypatch)
     program = Program(fast_lab)
-    first = program.up(version=2)
+    program.up("location='westeurope'")
 
-    second = program.up(version=3)
+    second = program.up()
     (advised,) = re.findall(r"set the input location to (\S+) in your program", second)
 
-    assert "uses the region westeurope instead of eastus2 from its provider" in first
+    assert "uses the region westeurope instead of eastus2 from its provider" in second
     assert "from its provider" not in program.up(f"location={advised}")
     assert program.list_regions() == set()

@@ -14,7 +14,7 @@ from azure_swarm.providers.swarm.types import service
 from azure_swarm.releases import origins, record, storage, versions
 from tests import manual
 from tests.team import checkouts, notes, outages
-from tests.team.lab import FAST, WEB
+from tests.team.lab import FAST, PAUSING, WEB
 
 SITE = {**WEB, "ports": ["80:80"]}
 BLOG = {**WEB, "ports": ["8080:80"]}
@@ -162,8 +162,8 @@ def test_a_clone_without_the_sibling_releases_behind_the_proxy(lab, stack):
 
 @pytest.mark.long
 def test_the_failed_release_of_another_application_can_still_be_rolled_back(lab):
-    ada, blog = start(lab, defaultsVersion=1)
-    web = {**BLOG, "configs": ["settings"]}
+    ada, blog = start(lab)
+    web = {**BLOG, "configs": ["settings"], "deploy": PAUSING}
     blog.compose({"web": web}, configs=make_config("old"))
     ada.must("up --yes")
     blog.code("broken")

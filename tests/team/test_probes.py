@@ -197,15 +197,15 @@ def test_turning_sites_off_does_not_require_the_path_of_the_proxy(fast_lab):
     ("old", "new", "meanwhile", "finally_"),
     variations.first(
         [
-            ("/old", "/new", {"/old": "optional"}, {"/new": "required"}),
-            (None, "/new", {}, {"/new": "required"}),
+            ("/old", "/new", {"/old": "optional"}, {"/new": "optional"}),
+            (None, "/new", {}, {"/new": "optional"}),
             ("/old", None, {"/old": "optional"}, {}),
         ]
     ),
     ids=["changed", "added", "removed"],
 )
 def test_a_path_follows_its_service(fast_lab, old, new, meanwhile, finally_):
-    ada = start(fast_lab, make_web(old), defaultsVersion=2)
+    ada = start(fast_lab, make_web(old))
     ada.compose({"web": make_web(new)})
     ada.code("broken")
     seen = watch_starts(fast_lab, "notes_web", read_paths)
@@ -218,19 +218,6 @@ def test_a_path_follows_its_service(fast_lab, old, new, meanwhile, finally_):
     assert read_paths(fast_lab) == finally_
     assert find_probe(fast_lab) == "/ready/80"
     assert_settled(ada)
-
-
-@pytest.mark.long
-def test_a_reverted_path_is_required_again(fast_lab):
-    ada = start(fast_lab, make_web("/old"), defaultsVersion=2)
-    ada.compose({"web": make_web("/new")})
-    ada.code("broken")
-    assert ada.run("up --yes").code != 0
-    ada.compose({"web": make_web("/old")})
-
-    ada.release("v1")
-
-    assert read_paths(fast_lab) == {"/old": "required"}
 
 
 @pytest.mark.long
@@ -320,12 +307,11 @@ def test_the_path_of_0_4_0_stays_in_force(lab, tmp_path_factory):
     old = released_version.ReleasedVersion("edb76f0", tmp_path_factory.mktemp("old"))
     ada = old.start(lab, {"web": make_web("/ready")})
     old.must(ada, "up -s dev --yes")
-    ada.code("v2")
-    ada.must("up notes --yes")
     assert find_probe(lab) == "/ready/80/ready"
+    released_version.consent(ada, "dev")
 
     seen = watch_starts(lab, "notes_web", read_paths)
-    ada.code("v3")
+    ada.code("v2")
     assert ada.pulumi(_PLAIN_UP).code == 0
-    assert seen == [{"/ready": "required"}]
+    assert seen == [{"/ready": "optional"}]
     assert find_probe(lab) == "/ready/80"

@@ -11,7 +11,6 @@ from tests.team import checkouts
 from tests.unit import test_programs
 
 _UP = "up -s dev --yes --skip-preview"
-_HINT = "For safer defaults"
 _DATABASE = {
     "image": "mysql:9",
     "volumes": ["data:/var/lib/mysql"],
@@ -84,7 +83,7 @@ class Program:
 
 def test_a_failed_release_stops_no_task_and_the_database_stays_private(lab):
     program = Program(lab)
-    first = program.up()
+    program.up()
     before = program.index_running()
     lab.tags["mysql:9"] = "second"
     program.services["page"]["image"] = "nginx:broken"
@@ -95,35 +94,6 @@ def test_a_failed_release_stops_no_task_and_the_database_stays_private(lab):
     assert sorted(before.values()) == ["mysql:9=first", "nginx:1.27=first"]
     assert program.index_running() == before
     assert program.list_public_ports() == [80]
-    assert _HINT not in first
-
-
-@pytest.mark.long
-def test_a_program_without_a_defaults_version_gets_one_hint_in_each_run(fast_lab):
-    program = Program(fast_lab)
-    program.remove_input("defaults_version")
-    first = program.up()
-    fast_lab.tags["mysql:9"] = "second"
-
-    second = program.ada.must("up --yes --summary").text
-
-    assert first.count(_HINT) == second.count(_HINT) == 1
-    assert "mysql:9=second" in program.index_running().values()
-    program.follow(_HINT, first)
-    assert _HINT not in program.up()
-
-
-@pytest.mark.long
-def test_two_clusters_share_one_hint(fast_lab):
-    program = Program(fast_lab)
-    program.remove_input("defaults_version")
-    access = 'AccessOptions(operator_networks=("203.0.113.0/24",))'
-    program.edit(r"\Z", f'Cluster("other", {{"access_options": {access}}})')
-
-    result = program.ada.pulumi("preview -s dev")
-
-    assert result.code == 0
-    assert result.text.count(_HINT) == 1
 
 
 def test_every_run_warns_of_a_public_database_until_the_advice_is_followed(fast_lab):

@@ -1,7 +1,11 @@
 """Which changes rebuild an image, when several images share the repository as their context."""
 
+import contextlib
+from unittest import mock
+
 import pytest
 
+from azure_swarm.compose import build_reads
 from tests import variations
 from tests.team import starting_points
 from tests.team.lab import FAST
@@ -15,11 +19,9 @@ SERVICES = {
 
 
 @starting_points.shared
-def _start(lab, version="3", db="FROM base:1\nCOPY db/*.sql /\n", stacks=("test",)):
+def _start(lab, db="FROM base:1\nCOPY db/*.sql /\n", stacks=("test",)):
     ada = lab.start(SERVICES, {"db/Dockerfile": db, "db/init.sql": "1"}, stacks)
     ada.write("web/Dockerfile", "FROM base:1\nCOPY version /\n")
-    for stack in stacks:
-        ada.set(stack, defaultsVersion=version)
     _release(ada, "v1")
     return ada
 
@@ -34,10 +36,9 @@ def _edit(checkout, name, text):
     return checkout.must(UP)
 
 
-def _raise_version(checkout, stack):
-    checkout.set(stack, defaultsVersion="3")
-    checkout.commit()
-    checkout.must(f"up -s {stack} --yes")
+def _hash_whole_contexts():
+    """In this block, every file of a context counts, as with older defaults."""
+    return mock.patch.object(build_reads.Reads, "list_relevant", return_value=None)
 
 
 def _get_image(lab, service):
@@ -80,14 +81,12 @@ def test_a_new_file_that_a_wildcard_matches_rebuilds_the_image(fast_lab):
     assert _get_image(fast_lab, "web") == web
 
 
-@pytest.mark.parametrize(
-    "doubt", variations.first(["ONBUILD", "unreadable", "version 2"])
-)
+@pytest.mark.parametrize("doubt", variations.first(["ONBUILD", "unreadable"]))
 def test_in_doubt_any_file_rebuilds_the_image(fast_lab, doubt):
     fast_lab.triggers = {"other:1": ["COPY . ."]} if doubt == "ONBUILD" else {}
     fast_lab.unreadable = {"other:1"} if doubt == "unreadable" else set()
     stages = "FROM other:1\nFROM base:1\nCOPY --from=0 / /\n"
-    ada = _start(fast_lab, "2" if doubt == "version 2" else "3", stages)
+    ada = _start(fast_lab, stages)
     image = _get_image(fast_lab, "db")
 
     _edit(ada, "README.md", "Notes")
@@ -152,15 +151,16 @@ def test_a_fix_ends_the_rollback_of_an_image_that_copies_a_compiled_file(fast_la
 
 @pytest.mark.long
 @pytest.mark.parametrize("has_cache", [False, True])
-def test_a_rollback_outlasts_raising_the_version_and_a_later_edit(fast_lab, has_cache):
-    ada = _start(fast_lab, "2")
-    if has_cache:
-        _with_cache(ada)
-    _release(ada, "v2")
-    ada.must("rollback -s test --yes")
+def test_a_rollback_with_older_hashes_outlasts_a_later_edit(fast_lab, has_cache):
+    with _hash_whole_contexts():
+        ada = _start(fast_lab)
+        if has_cache:
+            _with_cache(ada)
+        _release(ada, "v2")
+        ada.must("rollback -s test --yes")
     image = _get_image(fast_lab, "db")
 
-    _raise_version(ada, "test")
+    ada.must(UP)
     _edit(ada, "README.md", "Notes")
 
     assert fast_lab.running("test")["web"] == "v1"
@@ -168,15 +168,16 @@ def test_a_rollback_outlasts_raising_the_version_and_a_later_edit(fast_lab, has_
 
 
 @pytest.mark.long
-def test_a_promotion_after_raising_the_version_keeps_a_rollback_until_the_fix(fast_lab):
-    ada = _start(fast_lab, "2", stacks=("test", "prod"))
-    ada.must(PROMOTE)
-    _release(ada, "v2")
-    ada.must(PROMOTE)
-    ada.must("rollback -s prod --yes")
+def test_a_promotion_keeps_a_rollback_with_older_hashes_until_the_fix(fast_lab):
+    with _hash_whole_contexts():
+        ada = _start(fast_lab, stacks=("test", "prod"))
+        ada.must(PROMOTE)
+        _release(ada, "v2")
+        ada.must(PROMOTE)
+        ada.must("rollback -s prod --yes")
 
-    _raise_version(ada, "test")
-    _raise_version(ada, "prod")
+    ada.must(UP)
+    ada.must("up -s prod --yes")
     _edit(ada, "db/init.sql", "2")
     ada.must(PROMOTE)
     assert fast_lab.running("prod")["web"] == "v1"
@@ -187,25 +188,25 @@ def test_a_promotion_after_raising_the_version_keeps_a_rollback_until_the_fix(fa
 
 
 @pytest.mark.long
-def test_changing_the_version_keeps_the_images_of_an_unchanged_context(fast_lab):
-    ada = _start(fast_lab, "2")
+def test_an_image_with_an_older_hash_stays_if_its_context_is_unchanged(fast_lab):
+    with _hash_whole_contexts():
+        ada = _start(fast_lab)
     image = _get_image(fast_lab, "db")
 
-    _raise_version(ada, "test")
-    _edit(ada, "README.md", "Notes")
-    ada.set("test", defaultsVersion="2")
     ada.must(UP)
+    _edit(ada, "README.md", "Notes")
 
     assert _get_image(fast_lab, "db") == image
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("version", ["2", "3"])
-def test_cache_options_neither_end_a_rollback_nor_change_an_image(fast_lab, version):
-    ada = _start(fast_lab, version)
-    _edit(ada, ".dockerignore", ".git\ndeploy\ncompose.yaml\n")
-    _release(ada, "v2")
-    ada.must("rollback -s test --yes")
+@pytest.mark.parametrize("is_older", [True, False])
+def test_cache_options_neither_end_a_rollback_nor_change_an_image(fast_lab, is_older):
+    with _hash_whole_contexts() if is_older else contextlib.nullcontext():
+        ada = _start(fast_lab)
+        _edit(ada, ".dockerignore", ".git\ndeploy\ncompose.yaml\n")
+        _release(ada, "v2")
+        ada.must("rollback -s test --yes")
     images = [_get_image(fast_lab, name) for name in SERVICES]
 
     _with_cache(ada)

@@ -112,7 +112,7 @@ def test_a_tag_keeps_its_digest_until_the_user_pulls(fast_lab, mirrored):
 @pytest.mark.long
 def test_hosts_change_without_a_build_or_a_moved_tag(fast_lab):
     ada = fast_lab.start({"web": WEB, "cache": {"image": "nginx:1"}})
-    ada.set("dev", defaultsVersion=1)
+    ada.set("dev", resolveImage="always")
     ada.release("v1")
     bob = ada.clone("bob")
     bob.code("v2")
@@ -226,16 +226,6 @@ def test_a_failed_up_ends_with_its_cause_the_next_step_and_the_verdict(ada, outp
     assert verdict.startswith(
         "Serving, but the last update failed to deploy notes_web. Release 1"
     )
-
-
-@pytest.mark.long
-def test_an_older_project_is_told_how_to_get_the_new_defaults(ada):
-    ada.set("dev", defaultsVersion=1)
-
-    hint = ada.must("preview").text.partition("run: azure-swarm ")[2].splitlines()[0]
-    ada.must(hint, cloud=None)
-
-    assert "safer defaults" not in ada.must("preview").text
 
 
 @pytest.mark.long

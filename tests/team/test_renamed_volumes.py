@@ -17,7 +17,7 @@ _BROKEN = service("new:/data", entrypoint=["exit 1"])
 
 @pytest.fixture
 def story(fast_lab):
-    return Story(fast_lab, {"defaultsVersion": "2"}, db=service("old:/data"))
+    return Story(fast_lab, db=service("old:/data"))
 
 
 def rename(story):

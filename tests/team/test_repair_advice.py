@@ -46,19 +46,6 @@ def _read_alerts(lab):
 
 
 @pytest.mark.long
-def test_raising_the_defaults_names_the_restart_for_the_revised_alert(fast_lab, ada):
-    restart = "Prometheus restarts once for that"
-    ada.set("dev", monitoring="true", defaultsVersion="2")
-    older = ada.must("up --yes")
-    assert not Service(fast_lab.specs()["monitoring_prometheus"]).configs
-    ada.set("dev", defaultsVersion="3")
-
-    results = [older, ada.must("up --yes"), ada.must("up --yes")]
-
-    assert [restart in one.text for one in results] == [False, True, False]
-
-
-@pytest.mark.long
 def test_the_alert_for_a_full_data_disk_leads_to_a_repair(fast_lab, ada, hosts):
     ada.set("dev", monitoring="true")
     ada.must("up --keep-images --yes")

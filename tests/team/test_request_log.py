@@ -13,7 +13,7 @@ LABELS = {
     "traefik.http.services.web.loadbalancer.server.port": "80",
 }
 SERVICES = {"web": {"build": "web", "deploy": {**FAST, "labels": LABELS}}}
-RESTART = "the proxies log each request with the client's IP address"
+RESTART = "Restart   service sites_proxy"
 NO_PATHS = "The request log has no paths, because Traefik 3.7.1 cannot omit"
 
 
@@ -37,12 +37,12 @@ def read_fields(lab):
 
 
 @pytest.mark.long
-def test_raising_the_version_names_the_restarts_and_can_be_declined(fast_lab):
-    ada, _ = start(fast_lab, defaultsVersion="2", monitoring="true")
+def test_the_default_names_its_restarts_and_can_be_declined(fast_lab):
+    ada, _ = start(fast_lab, accessLogs=False, monitoring="true")
     proxies = fast_lab.tasks("sites_proxy")
     assert not has_log(fast_lab)
 
-    ada.set("dev", defaultsVersion="3")
+    ada.set("dev", accessLogs=None)
     preview = ada.must("preview")
     ada.set("dev", accessLogs=False)
     declined = ada.must("up --yes")
@@ -57,8 +57,8 @@ def test_raising_the_version_names_the_restarts_and_can_be_declined(fast_lab):
 def test_prometheus_is_announced_to_restart_only_once_despite_a_failed_release(
     fast_lab,
 ):
-    ada, _ = start(fast_lab, defaultsVersion="2", monitoring="true")
-    ada.set("dev", defaultsVersion="3")
+    ada, _ = start(fast_lab, accessLogs=False, monitoring="true")
+    ada.set("dev", accessLogs=None)
     ada.code("broken")
     assert ada.run("up --yes").code
     tasks = fast_lab.tasks("monitoring_prometheus")
@@ -95,7 +95,7 @@ def test_a_release_of_one_application_leaves_the_log_and_its_rules(fast_lab):
 )
 def test_an_old_traefik_logs_no_paths_until_the_advice_is_followed(request, lab_name):
     lab = request.getfixturevalue(lab_name)
-    ada, old = start(lab, defaultsVersion="1", accessLogs=True, traefikVersion="3.7.1")
+    ada, old = start(lab, traefikVersion="3.7.1")
     old_fields = read_fields(lab)
 
     ada.set("dev", traefikVersion="3.7.3")

@@ -11,7 +11,7 @@ from azure_swarm.operate import stacks
 from azure_swarm.providers.swarm.volumes import snapshots
 from tests import variations
 from tests.team import notes, one_source, starting_points
-from tests.team.lab import FAST, WEB
+from tests.team.lab import FAST, PAUSING, WEB
 from tests.team.model import kills
 
 
@@ -313,9 +313,12 @@ def test_after_a_restored_update_the_user_must_name_the_release(ada):
     assert ada.lab.running() == {"web": "v1"}
 
 
-@pytest.mark.parametrize("defaults", variations.first([2, 1]))
-def test_after_a_partly_failed_up_the_last_good_release_returns(pair, defaults):
-    pair.set("dev", defaultsVersion=defaults)
+@pytest.mark.parametrize(
+    "deploy", variations.first([FAST, PAUSING]), ids=["restored", "paused"]
+)
+def test_after_a_partly_failed_up_the_last_good_release_returns(pair, deploy):
+    web = {**WEB, "depends_on": ["api"], "deploy": deploy}
+    pair.compose({"api": notes.API, "web": web})
     pair.release("v2")
     pair.code("v3", "api")
     pair.code("broken")

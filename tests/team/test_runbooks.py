@@ -10,7 +10,7 @@ from azure_swarm.engine_api import disk
 from azure_swarm.sandbox import store, topology
 from tests import manual, variations
 from tests.doubles import memory_volumes
-from tests.team import ahead, notes, one_source, outages, runbooks
+from tests.team import notes, one_source, outages, runbooks
 from tests.team import lab as labs
 from tests.team.model import kills
 
@@ -195,18 +195,6 @@ def test_a_new_swarm_replaces_the_lost_managers(deploy):
 
     with team.following("All managers are lost"):
         pass
-
-    assert team.has_rows()
-
-
-@pytest.mark.long
-def test_older_defaults_name_the_files_to_restore_during_an_outage(deploy):
-    team = deploy(defaultsVersion=2)
-    team.hosts.delete("manager-0")
-
-    with team.following("All managers are lost") as runbook:
-        runbook.skip(2)
-        ahead.restore(team.bob, team.bob.run("up --keep-images", answer="no"))
 
     assert team.has_rows()
 

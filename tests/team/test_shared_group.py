@@ -477,6 +477,7 @@ def test_a_stack_of_0_4_0_keeps_its_group_and_its_snapshots(lab, tmp_path):
     take_scheduled_backups(lab)
     listed = old.must(ada, "backups --json").json
     create_theirs(lab, f"{_GROUPS}/notes-dev-net-backups")
+    released_version.consent(ada, "dev")
 
     assert len(listed) == 3
     assert ada.must("backups --json").json == listed

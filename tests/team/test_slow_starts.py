@@ -1,22 +1,26 @@
 """A database whose crash recovery takes longer than its compose file's health check allows."""
 
 import math
-import re
+from unittest import mock
 
 import pytest
-import yaml
 
-from azure_swarm.engine_api import Service
+from azure_swarm.components.swarm.services import start_periods
+from azure_swarm.engine_api import Service, databases
 from azure_swarm.providers.swarm.transport import waiting
 from tests.team import outages, test_restore
-from tests.team.data_story import LARGER, UP, Story, service
+from tests.team.data_story import LARGER, UP, Story, UpgradeStory, service
 from tests.team.lab import WEB
 from tests.team.model import kills
 
 MINUTE = 60
 CHECK = {"test": "pg_isready", "interval": "5s", "retries": 5, "start_period": "30s"}
 DATABASE = service("db:/data", healthcheck=CHECK)
-RESTARTS = "which restarts these services with downtime: notes_db."
+
+
+def keep_short_periods():
+    """In this block, a database gets the start period of its file, as with older defaults."""
+    return mock.patch.object(start_periods, "extend")
 
 
 def recover_for(lab, seconds):
@@ -35,28 +39,25 @@ def read_start_period(lab):
 
 
 @pytest.mark.long
-def test_raising_the_version_restarts_a_database_once_and_says_why(fast_lab):
-    story = Story(fast_lab, {"defaultsVersion": 2}, db=DATABASE)
-    story.ada.set("dev", defaultsVersion=3)
+def test_an_upgrade_restarts_a_database_once_and_says_why(lab):
+    story = UpgradeStory(lab, db=DATABASE)
+    story.consent()
 
     preview = story.ada.must("preview").text
     story.ada.must(UP)
 
-    assert RESTARTS in preview
     assert "Restart   service notes_db: health check, hostname" in preview
     assert "Its only task stops before the new version starts." in preview
-    assert read_start_period(fast_lab) == 10 * MINUTE
-    again = story.ada.must("preview").text
-    assert "No changes" in again
-    assert "With defaultsVersion" not in again
-    assert len(fast_lab.tasks("notes_db", state="shutdown")) == 1
+    assert read_start_period(lab) == 10 * MINUTE
+    assert "No changes" in story.ada.must("preview").text
+    assert len(lab.tasks("notes_db", state="shutdown")) == 1
 
 
 @pytest.mark.long
 def test_a_rollback_to_an_older_release_does_not_restart_the_database(fast_lab):
     web = WEB | {"volumes": []}
-    story = Story(fast_lab, {"defaultsVersion": 2}, db=DATABASE, web=web)
-    story.ada.set("dev", defaultsVersion=3)
+    with keep_short_periods():
+        story = Story(fast_lab, db=DATABASE, web=web)
     story.ada.release("v2")
     tasks = fast_lab.tasks("notes_db")
 
@@ -69,18 +70,19 @@ def test_a_rollback_to_an_older_release_does_not_restart_the_database(fast_lab):
 
 
 @pytest.mark.long
-def test_raising_the_version_does_not_end_the_rollback_of_a_check(fast_lab):
-    story = Story(fast_lab, {"defaultsVersion": 2}, db=DATABASE)
-    story.up(db=DATABASE | {"healthcheck": CHECK | {"test": "pg_isready -p 1"}})
-    story.ada.must("rollback --yes")
-    story.ada.set("dev", defaultsVersion=3)
+def test_a_longer_start_period_does_not_end_the_rollback_of_a_check(fast_lab):
+    with keep_short_periods():
+        story = Story(fast_lab, db=DATABASE)
+        story.up(db=DATABASE | {"healthcheck": CHECK | {"test": "pg_isready -p 1"}})
+        story.ada.must("rollback --yes")
+    tasks = fast_lab.tasks("notes_db")
 
-    output = story.ada.must(UP).text
+    story.ada.must(UP)
 
     assert (
         Service(fast_lab.specs()["notes_db"]).health_check["Test"][-1] == "pg_isready"
     )
-    assert RESTARTS not in output
+    assert fast_lab.tasks("notes_db") == tasks
 
 
 def test_restart_waits_for_a_recovery_and_quotes_the_check_without_secrets(fast_lab):
@@ -156,14 +158,10 @@ def test_a_web_service_with_one_sign_of_a_database_keeps_its_period(
 
 
 @pytest.mark.long
-def test_the_label_that_the_warning_names_keeps_the_start_period(fast_lab):
-    story = Story(fast_lab, {"defaultsVersion": 2}, db=DATABASE)
-    story.ada.set("dev", defaultsVersion=3)
-    preview = story.ada.must("preview").text
-    (label,) = re.findall("add '([^']+)' to its deploy.labels", preview)
+def test_a_service_whose_label_says_that_it_is_no_database_keeps_its_period(fast_lab):
+    deploy = {"labels": {databases.LABEL: "false"}}
 
-    deploy = {"labels": yaml.safe_load(label)}
-    story.up(db=service("db:/data", healthcheck=CHECK, deploy=deploy))
+    Story(fast_lab, db=service("db:/data", healthcheck=CHECK, deploy=deploy))
 
     assert read_start_period(fast_lab) == 30
 
@@ -210,7 +208,8 @@ def test_recover_waits_for_one_start_period(fast_lab, monkeypatch, seconds, code
 
 @pytest.mark.long
 def test_doctor_names_the_start_period_of_an_older_version(fast_lab, monkeypatch):
-    story = Story(fast_lab, {"defaultsVersion": 2}, db=DATABASE)
+    with keep_short_periods():
+        story = Story(fast_lab, db=DATABASE)
     recover_for(fast_lab, 5 * MINUTE)
     outages.Outages(fast_lab, monkeypatch).stop("manager-0")
     assert story.ada.run("recover --yes").code == 1

@@ -76,19 +76,19 @@ def test_a_lost_service_returns_with_its_recorded_digest(fast_lab):
 
 @pytest.mark.long
 @pytest.mark.parametrize(
-    ("defaults", "option", "expected"),
+    ("resolution", "option", "expected"),
     [
-        (2, "", "first"),
-        (2, "--pull", "second"),
-        (1, "", "second"),
-        (1, "--keep-images", "first"),
+        ("auto", "", "first"),
+        ("auto", "--pull", "second"),
+        ("always", "", "second"),
+        ("always", "--keep-images", "first"),
     ],
 )
 def test_a_replaced_service_follows_its_tag_only_if_an_update_would(
-    fast_lab, defaults, option, expected
+    fast_lab, resolution, option, expected
 ):
     ada = fast_lab.start({"app": APP})
-    ada.set("dev", defaultsVersion=defaults)
+    ada.set("dev", resolveImage=resolution)
     ada.must("up --yes")
     fast_lab.tags["app:1"] = "second"
     ada.compose({"app": {**APP, "deploy": {**FAST, "mode": "global"}}})
@@ -103,7 +103,7 @@ def test_a_replaced_service_follows_its_tag_only_if_an_update_would(
     ("kind", "settings", "up"),
     [
         ("fast_lab", {}, "up --yes --pull"),
-        ("fast_lab", {"defaultsVersion": 1}, "up --yes"),
+        ("fast_lab", {"resolveImage": "always"}, "up --yes"),
         ("fast_lab", {"mirroredImages": ["*"]}, "up --yes --pull"),
         ("lab", {}, "up --yes --pull"),
     ],

@@ -1,14 +1,13 @@
-"""The start interval of `defaultsVersion` 3 changes health checks, but is nobody's fix."""
+"""The start interval of a web service changes its health check, but is nobody's fix."""
+
+from unittest import mock
 
 import pytest
 
+from azure_swarm.components.swarm.services import rollout_speed
 from azure_swarm.engine_api import Service
 from tests.team import notes
 from tests.team.lab import WEB
-
-RESTARTS = (
-    "probed every second. This changes the health check, which restarts these services"
-)
 
 
 def make_site(path="up"):
@@ -16,9 +15,13 @@ def make_site(path="up"):
     return {"web": WEB | {"ports": ["80:3000"], "healthcheck": check}}
 
 
-def roll_back_a_new_check(lab, version):
+def omit_start_intervals():
+    """In this block, a health check gets no start interval, as with older defaults."""
+    return mock.patch.object(rollout_speed, "probe_starting_tasks")
+
+
+def roll_back_a_new_check(lab):
     ada = lab.start(make_site())
-    ada.set("dev", defaultsVersion=version)
     ada.release("v1")
     ada.compose(make_site("health"))
     ada.release("v2")
@@ -27,40 +30,34 @@ def roll_back_a_new_check(lab, version):
 
 
 @pytest.mark.long
-def test_raising_the_version_announces_one_restart(fast_lab):
+def test_a_new_start_interval_announces_one_restart(fast_lab):
     ada = fast_lab.start(make_site())
-    ada.set("dev", defaultsVersion=2)
-    ada.release("v1")
-    ada.set("dev", defaultsVersion=3)
+    with omit_start_intervals():
+        ada.release("v1")
 
     preview = ada.must("preview -s dev").text
     ada.must("up -s dev --yes")
 
-    assert f"{RESTARTS}: notes_web." in preview
     assert "Restart   service notes_web: health check" in preview
     assert notes.read_web(fast_lab).health_check["StartInterval"] == 10**9
-    again = ada.must("preview -s dev").text
-    assert "No changes" in again
-    assert RESTARTS not in again
+    assert "No changes" in ada.must("preview -s dev").text
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("before", "after"), [(2, 3), (3, 2)])
-def test_another_version_keeps_the_rollback_of_a_health_check(fast_lab, before, after):
-    ada = roll_back_a_new_check(fast_lab, before)
+def test_a_new_start_interval_keeps_the_rollback_of_a_health_check(fast_lab):
+    with omit_start_intervals():
+        ada = roll_back_a_new_check(fast_lab)
     tasks = fast_lab.tasks("notes_web")
-    ada.set("dev", defaultsVersion=after)
 
-    output = ada.must("up -s dev --yes").text
+    ada.must("up -s dev --yes")
 
     assert fast_lab.running()["web"] == "v1"
     assert fast_lab.tasks("notes_web") == tasks
-    assert RESTARTS not in output
 
 
 @pytest.mark.long
 def test_another_test_is_still_a_fix(fast_lab):
-    ada = roll_back_a_new_check(fast_lab, 3)
+    ada = roll_back_a_new_check(fast_lab)
     ada.compose(make_site("ready"))
 
     ada.must("up -s dev --yes")

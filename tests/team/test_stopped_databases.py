@@ -6,7 +6,13 @@ import pytest
 
 from tests.team import outages
 from tests.team.data_story import PGDATA, UP, Story, service
-from tests.team.test_slow_starts import CHECK, MINUTE, read_clock, recover_for
+from tests.team.test_slow_starts import (
+    CHECK,
+    MINUTE,
+    keep_short_periods,
+    read_clock,
+    recover_for,
+)
 
 DATABASE = service(f"db:{PGDATA}", image="postgres:16", restart="on-failure")
 CHECKED = DATABASE | {"healthcheck": CHECK}
@@ -47,7 +53,8 @@ def test_recover_starts_a_database_with_its_host(fast_lab, monkeypatch, database
 
 @pytest.mark.long
 def test_doctor_names_the_start_period_of_a_stopped_recovery(fast_lab, monkeypatch):
-    story = Story(fast_lab, {"defaultsVersion": 2}, web=service(), db=CHECKED)
+    with keep_short_periods():
+        story = Story(fast_lab, web=service(), db=CHECKED)
     recover_for(fast_lab, 5 * MINUTE)
     outages.Outages(fast_lab, monkeypatch).stop("manager-0")
     assert story.ada.run("recover --yes").code == 1

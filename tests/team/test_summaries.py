@@ -180,9 +180,8 @@ def test_a_failed_preview_prints_its_error_for_the_pull_request_and_no_plan(ada)
 
 
 @pytest.mark.long
-def test_an_older_project_keeps_the_output_of_pulumi_unless_it_asks(ada):
-    ada.set("dev", defaultsVersion=1)
-
-    assert "Previewing update" in ada.must("preview").text
+def test_only_verbose_shows_the_output_of_pulumi(ada):
+    assert "Previewing update" in ada.must("preview --verbose").text
+    assert "Previewing update" not in ada.must("preview").text
     assert "Previewing update" not in ada.must("preview --summary").text
     assert "cannot be combined" in ada.run("preview -v --json").json["error"]

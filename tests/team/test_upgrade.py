@@ -15,7 +15,13 @@ pytestmark = pytest.mark.long
 
 SERVICES = {
     "web": WEB,
-    "db": {"image": "mysql:9", "volumes": ["data:/data"], "deploy": FAST},
+    # Without a hostname, the upgrade would restart the database.
+    "db": {
+        "image": "mysql:9",
+        "hostname": "db",
+        "volumes": ["data:/data"],
+        "deploy": FAST,
+    },
 }
 FIELDS = ("number", "running", "commit", "dirty", "person", "time", "images")
 PLAIN_UP = "up -s dev --yes --skip-preview"
@@ -90,6 +96,7 @@ def test_an_upgrade_keeps_the_history_and_restarts_nothing(lab, old, ada, first_
     tasks = list_tasks(lab)
     # 3997c0c tells the user to do this after a rollback.
     ada.git("revert", "--no-edit", "HEAD")
+    released_version.consent(ada, "dev")
 
     assert first_run(ada).code == 0
 
@@ -105,6 +112,7 @@ def test_an_upgrade_keeps_the_history_and_restarts_nothing(lab, old, ada, first_
 
 
 def test_a_release_with_plain_pulumi_continues_the_numbers(lab, ada):
+    released_version.consent(ada, "dev")
     ada.code("v4")
     commit = ada.commit()
 
@@ -123,6 +131,7 @@ def test_a_rollback_holds_if_it_is_the_first_command_after_the_upgrade(
 ):
     ada.must(f"rollback {number} --yes")
     tasks = list_tasks(lab)
+    released_version.consent(ada, "dev")
 
     ada.must("up --yes")
 
@@ -135,6 +144,7 @@ def test_a_stack_that_the_old_version_promoted_keeps_its_images(lab, old, ada):
     old.must(ada, "promote --from dev -s prod --yes")
     before = list_history(old.must(ada, "releases -s prod --json"))
     tasks = list_tasks(lab, "prod")
+    released_version.consent(ada, "dev", "prod")
     ada.release("v4")
 
     ada.must("up -s prod --yes")
@@ -150,6 +160,7 @@ def test_a_promotion_that_ci_did_not_commit_can_be_repeated(lab, old, ada):
     runner.pull(ada)
     old.must(runner, "promote --from dev -s prod --yes")
     tasks = list_tasks(lab, "prod")
+    released_version.consent(ada, "prod")
 
     ada.must("promote --from dev -s prod --yes")
     ada.must("up -s prod --yes")
@@ -159,22 +170,24 @@ def test_a_promotion_that_ci_did_not_commit_can_be_repeated(lab, old, ada):
 
 
 def test_a_rollback_of_the_old_version_does_not_hold(lab, ada):
+    released_version.consent(ada, "dev")
+
     ada.must("up --yes")
 
     assert lab.running()["web"] == "v3"
     assert list_numbers(ada.must("releases --json"))[:2] == [(4, True), (3, False)]
 
 
-def test_the_new_defaults_name_their_restarts_and_keep_the_images(lab, ada):
+def test_an_upgrade_does_not_follow_a_moved_tag(lab, ada):
     running = lab.running()
+    tasks = lab.tasks("notes_db")
     ada.code("v2")
-    ada.set("dev", defaultsVersion="2")
+    released_version.consent(ada, "dev")
     lab.tags["mysql:9"] = "second"
 
-    update = ada.must("up --yes")
+    ada.must("up --yes")
 
-    assert "changes the log driver, which restarts these services" in update.text
-    assert lab.running() == running
+    assert (lab.running(), lab.tasks("notes_db")) == (running, tasks)
 
 
 def test_a_rollback_takes_a_snapshot_before_the_first_update_of_this_version(ada):

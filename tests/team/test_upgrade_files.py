@@ -8,7 +8,11 @@ from tests.team.ahead import DATABASE, KEYED, PROMOTE, UP, WORKER
 # In CI, test_deployed_files.py covers a record without files on the model of Pulumi.
 pytestmark = pytest.mark.long
 
-SERVICES = {"web": KEYED | {"volumes": ["./site.conf:/site.conf:ro"]}, "db": DATABASE}
+SERVICES = {
+    "web": KEYED | {"volumes": ["./site.conf:/site.conf:ro"]},
+    # Without a hostname, the upgrade would restart the database.
+    "db": DATABASE | {"hostname": "db"},
+}
 
 
 @pytest.fixture
@@ -30,6 +34,7 @@ def ada(lab, tmp_path):
         old.must(ada, "up -s test --yes")
         old.must(ada, PROMOTE)
     old.must(ada, "rollback -s prod --yes")
+    released_version.consent(ada, "prod")
     return ada
 
 
@@ -46,7 +51,6 @@ def test_a_rolled_back_promotion_upgrades_unchanged(lab, ada):
 def test_edited_files_are_refused_until_the_deployed_ones_are_stored(lab, ada):
     ada.compose(SERVICES | {"worker": WORKER}, volumes=notes.VOLUMES)
     ada.write("site.conf", "b")
-    ada.set("prod", defaultsVersion=3)
     ada.commit()
     refused = ada.run(UP)
     assert "in compose.yaml, site.conf." in ahead.unwrap(refused.text)

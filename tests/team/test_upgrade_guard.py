@@ -56,10 +56,12 @@ def test_an_earlier_release_refuses_and_changes_nothing(
     lab, tmp_path_factory, release, lines
 ):
     old = released_version.ReleasedVersion(release, tmp_path_factory.mktemp("old"))
-    # All three releases accept version 2 of the defaults.
     ada = team.restore("b4495a7/team-defaults-2", lab)
+    released_version.consent(ada, "test")
     ada.must("up -s test --yes")
     ada.must("backup -s test --yes")
+    # Only version 2 of the defaults is valid in all three releases.
+    ada.set("test", defaultsVersion=2)
     ada.code("v5")
     ada.commit()
     before = observe(lab, ada)
