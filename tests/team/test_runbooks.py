@@ -10,8 +10,8 @@ from azure_swarm.engine_api import disk
 from azure_swarm.sandbox import store, topology
 from tests import manual, variations
 from tests.doubles import memory_volumes
-from tests.team import notes, one_source, outages, runbooks
 from tests.team import lab as labs
+from tests.team import notes, one_source, outages, runbooks
 from tests.team.model import kills
 
 SERVICES = {"web": labs.WEB, "db": notes.DATABASE}
