@@ -213,9 +213,8 @@ config:
   defaultsVersion:
     type: integer
     description: >-
-      The consent to the restarts of one upgrade; default 0, which is no consent. If an earlier release deployed the
-      stack with 1, 2 or without this value, updates wait until it is 3 (CHANGELOG.md). It has no other effect, and 1
-      and 2 are refused.
+      The consent to the restarts of one upgrade. If an earlier release deployed the stack with 1, 2 or without this
+      value, updates wait until it is 3 (CHANGELOG.md). It has no other effect, and 1 and 2 are refused.
     default: 0
   maxUnavailable:
     type: integer
@@ -366,13 +365,12 @@ config:
       distribution's version. A change replaces every host. docs/azure-reference.md lists the tested versions.
     default: ""
   unattendedUpgrades:
-    type: boolean
     description: >-
-      Whether hosts install security upgrades automatically. If false, the VM image's own automatic upgrades are turned
-      off too. A change replaces only the jump host. The upgrades include the distribution's Docker package on Debian,
-      but not on Ubuntu. Flatcar upgrades the whole OS, including Docker. Only the jump host reboots automatically. For
-      the other hosts, run `reboot`.
-    default: false
+      Whether hosts install security upgrades automatically; by default, except in the sandbox. If false, the VM image's
+      own automatic upgrades are turned off too. A change replaces only the jump host. The upgrades include the
+      distribution's Docker package on Debian, but not on Ubuntu. Flatcar upgrades the whole OS, including Docker. Only
+      the jump host reboots automatically. For the other hosts, run `reboot`.
+    default: "auto"
   hostIdentity:
     type: string
     description: >-

@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import posixpath
+import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
@@ -36,6 +37,11 @@ _NAMED_OPTIONS = {
     "private_load_balancer",
     "resource_group",
 }
+
+
+def is_before_0_6(deployed_with: str) -> bool:
+    """True if a record's `deployed_with` is empty, or a release of this format."""
+    return list(map(int, re.findall(r"\d+", deployed_with))) < [0, 6]
 
 
 def upgrade_record(outputs: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -100,7 +106,10 @@ def _list_options(value: Any) -> Any:
     for field in dataclasses.fields(value):
         item = getattr(value, field.name)
         is_empty = item is None if field.default is None else not item
-        if field.name not in {*_NAMED_OPTIONS, "replace_hosts"}:
+        if field.name == "unattended_upgrades":
+            # Its default was false.
+            listed.append(bool(item))
+        elif field.name not in {*_NAMED_OPTIONS, "replace_hosts"}:
             listed.append(item)
         elif field.name in _NAMED_OPTIONS and not is_empty:
             listed.append([field.name, item])
