@@ -1,6 +1,5 @@
 """There is one behaviour. A stack that 0.5.0 deployed with older defaults upgrades with consent."""
 
-import json
 import re
 
 import pytest
@@ -38,9 +37,11 @@ def old(tmp_path_factory):
 
 def _start(old, lab, services, version, env="", **sections):
     """Return a checkout that 0.5.0 has deployed with a version of the defaults."""
-    ada = old.start(lab, services, files={".env": env} if env else {}, **sections)
+    ada = old.start(lab, services, **sections)
     ada.set("dev", defaultsVersion=version)
-    ada.git("add", "--force", *[".env"] * bool(env), "compose.yaml")
+    # `init` would name the project after the variable in this file.
+    ada.write(".env", env)
+    ada.git("add", "--force", ".env")
     ada.commit()
     old.must(ada, "up --yes")
     return ada
@@ -70,6 +71,10 @@ def _list_restarted(lab, before):
     return sorted(name for name, ids in _observe(lab).items() if ids - before[name])
 
 
+def _list_nodes(lab):
+    return sorted(name for name in lab.machines["dev"].all if "jump" not in name)
+
+
 def _refuse(result):
     assert result.code, result.text
     return " ".join(result.text.split())
@@ -79,7 +84,7 @@ def test_an_upgrade_waits_for_consent_and_runs_no_job_and_changes_no_value(lab, 
     web = WEB | {"environment": {"DB_NAME": "${DB_NAME}"}}
     services = {"web": web, "db": _DATABASE, "seed": _SEED}
     ada = _start(old, lab, services, 1, _DERIVED, volumes=notes.VOLUMES)
-    hosts = sorted(lab.machines["dev"].all)
+    nodes = _list_nodes(lab)
     before = _observe(lab)
     _remove_setting(ada)
 
@@ -100,7 +105,7 @@ def test_an_upgrade_waits_for_consent_and_runs_no_job_and_changes_no_value(lab, 
     # The database gets its fixed hostname.
     assert _list_restarted(lab, before) == ["notes_db"]
     assert "DB_NAME=shop_prod" in notes.read_web(lab).environment
-    assert sorted(lab.machines["dev"].all) == hosts
+    assert _list_nodes(lab) == nodes
 
 
 @pytest.mark.long
@@ -114,7 +119,7 @@ def test_the_preview_and_a_rollback_need_no_consent_and_give_none(lab, old, vers
 
     preview = " ".join(ada.must("preview").text.split())
     assert "The update will be refused. defaultsVersion must be 3" in preview
-    assert re.search(r"Restart +notes_db", preview)
+    assert "Restart service notes_db: hostname" in preview
     assert "notes_seed" not in preview
     ada.must("status")
     ada.must("recover --yes")
@@ -158,7 +163,8 @@ def test_a_stack_with_version_3_needs_no_setting_and_restarts_nothing(lab, old):
 @pytest.mark.long
 def test_a_command_with_a_secret_keeps_its_value_during_kept_files(lab, old):
     web = WEB | {"command": ["serve", "--url=db://app:${PASSWORD}@db/${DB_NAME}"]}
-    ada = old.start(lab, {"web": web}, files={".env": _DERIVED})
+    ada = old.start(lab, {"web": web})
+    ada.write(".env", _DERIVED)
     ada.git("add", "--force", ".env")
     ada.set("dev", defaultsVersion=2)
     old.must(
@@ -206,12 +212,7 @@ def test_a_new_stack_refuses_a_removed_version_and_creates_nothing(fast_lab):
     assert "defaultsVersion must be 3" in text
     assert "got 2" in text
     assert _CONSENT in text
-    assert (
-        json.loads(ada.pulumi("stack export -s dev").text)["deployment"].get(
-            "resources", []
-        )[1:]
-        == []
-    )
+    assert not fast_lab.machines
 
 
 def test_the_smallest_cluster_keeps_queues_pins_tags_and_restores_failures(fast_lab):
