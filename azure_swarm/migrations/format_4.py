@@ -102,7 +102,7 @@ def has_setting(hashed: str | None, value: Any) -> bool:
 def _list_options(value: Any) -> Any:
     if not dataclasses.is_dataclass(type(value)):
         return dict(value) if isinstance(value, Mapping) else None
-    listed = []
+    listed: list[Any] = []
     for field in dataclasses.fields(value):
         item = getattr(value, field.name)
         is_empty = item is None if field.default is None else not item

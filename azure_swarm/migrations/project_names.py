@@ -97,7 +97,7 @@ def _index_deployed(service: Service) -> dict[errors.Path, str]:
 
 def _index(fields: Mapping[errors.Path, Any]) -> dict[errors.Path, str]:
     """Return one text for each entry of a map, each list of words and each other value."""
-    texts = {}
+    texts: dict[errors.Path, str] = {}
     for path, value in fields.items():
         if isinstance(value, Mapping):
             texts |= {(*path, key): str(value[key]) for key in value}
