@@ -393,6 +393,7 @@ def test_the_upgrade_keeps_transformed_machines(lab, tmp_path, code):
     old.must(ada, "up --yes")
     records = store.Store(lab._records)
     machines = _list_swarm_hosts(records)
+    released_version.consent(ada, "dev")
 
     ada.must("up --yes")
 
@@ -428,10 +429,11 @@ def test_the_hosts_of_0_4_0_stay_until_one_is_rebuilt(lab, tmp_path):
     old.must(ada, "up --yes")
     records = store.Store(lab._records)
     machines = _list_swarm_hosts(records)
+    released_version.consent(ada, "dev")
 
+    ada.must("up --yes")
     ada.compose(_SERVICES | {"more": _SERVICES["web"]}, volumes=notes.VOLUMES)
     ada.must("up notes --yes")
-    ada.must("up --yes")
     assert _list_swarm_hosts(records) == machines
 
     (name,) = [one.name for one in machines if "manager" in one.name]
