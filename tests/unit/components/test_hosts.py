@@ -7,6 +7,7 @@ import urllib.parse
 
 import pulumi
 import pytest
+import yaml
 
 from azure_swarm import testing
 from azure_swarm.components import inputs, options
@@ -343,9 +344,13 @@ def test_only_the_jump_host_has_a_public_address():
 def test_the_jump_host_has_no_docker():
     machine = _machine(_deploy_host(), "net-jump").inputs
 
-    assert "docker" not in base64.b64decode(
-        machine["osProfile"]["customData"]
-    ).decode().replace("Docker's", "")
+    config = yaml.safe_load(base64.b64decode(machine["osProfile"]["customData"]))
+    # This file names Docker's packages only to exempt them from upgrades.
+    (upgrades,) = [
+        file for file in config["write_files"] if "Package-Blacklist" in str(file)
+    ]
+    config["write_files"].remove(upgrades)
+    assert "docker" not in str(config).replace("Docker's", "")
 
 
 @pytest.mark.parametrize(

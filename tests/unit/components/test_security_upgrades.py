@@ -61,9 +61,8 @@ def test_the_default_depends_on_the_cloud(deploy, cloud, options, expected):
 
 
 def test_the_default_changes_only_the_jump_hosts_generation(deploy):
-    without, default = [
-        {one.name for one in list_resources(deploy("azure", **options), MACHINE)}
-        for options in ({"unattended_upgrades": False}, {})
-    ]
+    without = set(deploy("azure", unattended_upgrades=False).names(MACHINE))
+
+    default = set(deploy("azure").names(MACHINE))
 
     assert [name.rpartition("-")[0] for name in default - without] == ["c-net-jump"]

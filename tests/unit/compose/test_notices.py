@@ -75,7 +75,6 @@ def test_the_files_of_a_development_machine_are_harmless(convert, tmp_path):
         "privileged: true",
         "network_mode: host",
         "shm_size: 1g",
-        "container_name: shop-web",
         "devices: [/dev/fuse]",
         "pull_policy: never",
         "environment: {A: '${UNSET}'}",

@@ -190,6 +190,7 @@ def test_two_projects_with_the_same_stack_have_their_own_names(home, capsys):  #
     assert capsys.readouterr().out.splitlines() == [
         "docker --context shop-dev service ls",
         "docker --context blog-dev service ls",
+        "",
         "Destroyed stack dev.",
     ]
     assert openssh.list_installed(shop) == []

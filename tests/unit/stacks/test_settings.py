@@ -41,9 +41,8 @@ def test_every_setting_has_a_type_a_description_and_a_default(key):
 
     # Pulumi has no type for a list of numbers and strings, or for a boolean that may be `auto`.
     types = ("string", "integer", "boolean", "array", "object")
-    assert entry.get("type") in (
-        [None] if key in ("accessLogs", "publicPorts") else types
-    )
+    untyped = ("accessLogs", "publicPorts", "unattendedUpgrades")
+    assert entry.get("type") in ([None] if key in untyped else types)
     assert entry["description"].endswith(".")
     assert "default" in entry
 
