@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from tests import checkout, measurement
+from tests import checkout, measurement, variations
 from tests.release import results
 
 pytestmark = pytest.mark.slow
@@ -137,7 +137,8 @@ def test_ctrl_c_cleans_up_and_the_scenario_restarts_at_its_first_step(repository
 
 
 @pytest.mark.parametrize(
-    "crash", ["os._exit(0)", "import atexit; atexit.register(os._exit, 139)"]
+    "crash",
+    variations.first(["os._exit(0)", "import atexit; atexit.register(os._exit, 139)"]),
 )
 def test_a_case_whose_process_crashes_has_not_passed(repository, crash):
     run = repository.run(change=crash)

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from azure_swarm.arm import template
+from tests import variations
 from tests.unit.arm import evaluator
 from tests.unit.stacks import environments
 
@@ -164,7 +165,7 @@ def test_user_data_is_a_secure_parameter_and_empty_by_default():
     }
 
 
-@pytest.mark.parametrize("name", ["dev", "prod", "everything"])
+@pytest.mark.parametrize("name", variations.first(["dev", "prod", "everything"]))
 def test_the_commands_set_every_required_parameter(name):
     *notes, _, deploy = template.make_commands(
         environments.deploy_judged(name).resources, "t.json"

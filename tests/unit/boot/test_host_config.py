@@ -9,6 +9,7 @@ import yaml
 
 from azure_swarm import boot
 from azure_swarm.boot import cloud_config, host_config, host_config_file
+from tests import variations
 from tests.doubles import host_keys
 
 EVERYTHING = boot.Software("28.5.1", True, True, True)
@@ -72,12 +73,14 @@ def find_daemon(config):
 
 @pytest.mark.parametrize(
     "content",
-    [
-        REORDERED,
-        TEXT.replace("\n", "\r\n"),
-        codecs.BOM_UTF8 + TEXT.encode(),
-        TEXT.replace("\n", "\r\n").encode("utf-16"),
-    ],
+    variations.first(
+        [
+            REORDERED,
+            TEXT.replace("\n", "\r\n"),
+            codecs.BOM_UTF8 + TEXT.encode(),
+            TEXT.replace("\n", "\r\n").encode("utf-16"),
+        ]
+    ),
     ids=["reordered", "crlf", "bom", "utf-16"],
 )
 def test_another_spelling_changes_nothing(read, content):

@@ -6,6 +6,7 @@ from azure_swarm import testing
 from azure_swarm.components import cluster, options
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import compose_stack
+from tests import variations
 from tests.unit.components import samples
 
 
@@ -40,17 +41,20 @@ _OWN_IMAGE = "/CommunityGalleries/ours-1/Images/host"
 
 @pytest.mark.parametrize(
     ("image", "size", "build", "platform"),
-    [
-        ("debian-13", "Standard_D2as_v5", ".", "linux/amd64"),
-        (_ARM_IMAGE, "Standard_D2ps_v6", ".", "linux/arm64"),
-        (_OWN_IMAGE, "Standard_D2ps_v6", ".", "linux/arm64"),
-        (
-            "debian-13",
-            "Standard_D2as_v5",
-            "{context: ., platforms: [linux/386]}",
-            "linux/386",
-        ),
-    ],
+    variations.first(
+        [
+            ("debian-13", "Standard_D2as_v5", ".", "linux/amd64"),
+            (_ARM_IMAGE, "Standard_D2ps_v6", ".", "linux/arm64"),
+            (_OWN_IMAGE, "Standard_D2ps_v6", ".", "linux/arm64"),
+            (
+                "debian-13",
+                "Standard_D2as_v5",
+                "{context: ., platforms: [linux/386]}",
+                "linux/386",
+            ),
+        ],
+        2,
+    ),
 )
 def test_an_image_is_built_for_the_processor_of_the_hosts(
     tmp_path, image, size, build, platform

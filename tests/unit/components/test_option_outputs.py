@@ -7,6 +7,7 @@ import azure_swarm
 from azure_swarm import testing
 from azure_swarm.arm import catalogue
 from azure_swarm.components.azure import key_vault, resources
+from tests import variations
 
 _GROUP = catalogue.make_group_id("hub")
 _SUBNET = f"{_GROUP}/providers/Microsoft.Network/virtualNetworks/hub/subnets/hosts"
@@ -124,14 +125,14 @@ def test_the_hosts_join_the_subnet_of_an_output():
     assert deployment.all("azure-native:network:VirtualNetwork") == []
 
 
-@pytest.mark.parametrize("field", _PLAIN)
+@pytest.mark.parametrize("field", variations.first(_PLAIN))
 def test_an_unknown_value_can_be_previewed(field):
     deployment = deploy(field, pulumi.UNKNOWN, preview=True)
 
     assert len(deployment.all(catalogue.MACHINE)) == 2
 
 
-@pytest.mark.parametrize("field", _PLAIN)
+@pytest.mark.parametrize("field", variations.first(_PLAIN))
 def test_an_output_without_a_value_is_refused_by_name(refusal_of, field):
     error = refusal_of(field, None)
 

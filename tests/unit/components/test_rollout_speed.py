@@ -7,6 +7,7 @@ from azure_swarm import AccessOptions, Cluster, HostOptions, testing
 from azure_swarm.components import last_update
 from azure_swarm.components.swarm.volumes import image_volumes
 from azure_swarm.engine_api import Service
+from tests import variations
 
 SECOND = 10**9
 ACCESS = AccessOptions(operator_networks=("203.0.113.0/24",))
@@ -61,28 +62,35 @@ def built(**keys):
 # last exempt probe may end one timeout after it, and the next probe follows after one interval.
 @pytest.mark.parametrize(
     ("web", "dockerfile", "seconds"),
-    [
-        (WEB, "", 30),
-        (checked(interval="10s"), "", 10),
-        (checked(start_period="10s"), "", 10 + 30 + 30),
-        (checked(start_period="2m", interval="20s", timeout="5s"), "", 120 + 5 + 20),
-        (WEB | {"image": "slow:1"}, "", 180 + 30 + 60),
-        (checked(interval="5s") | {"image": "slow:1"}, "", 180 + 30 + 5),
-        (built(healthcheck=TEST), "FROM slow:1", 180 + 30 + 60),
-        (built(healthcheck=TEST), "FROM scratch", 30),
-        (built(), "FROM slow:1\nHEALTHCHECK CMD check --interval=1h", 30),
-        (
-            built(),
-            "FROM private\nHEALTHCHECK --interval=1m --retries=9 \\\n  --start-period=5m CMD x",
-            300 + 30 + 60,
-        ),
-        (
-            checked(start_period="1m", interval="5s", timeout="2s")
-            | {"image": "private"},
-            "",
-            60 + 2 + 5,
-        ),
-    ],
+    variations.sample(
+        [
+            (WEB, "", 30),
+            (checked(interval="10s"), "", 10),
+            (checked(start_period="10s"), "", 10 + 30 + 30),
+            (
+                checked(start_period="2m", interval="20s", timeout="5s"),
+                "",
+                120 + 5 + 20,
+            ),
+            (WEB | {"image": "slow:1"}, "", 180 + 30 + 60),
+            (checked(interval="5s") | {"image": "slow:1"}, "", 180 + 30 + 5),
+            (built(healthcheck=TEST), "FROM slow:1", 180 + 30 + 60),
+            (built(healthcheck=TEST), "FROM scratch", 30),
+            (built(), "FROM slow:1\nHEALTHCHECK CMD check --interval=1h", 30),
+            (
+                built(),
+                "FROM private\nHEALTHCHECK --interval=1m --retries=9 \\\n  --start-period=5m CMD x",
+                300 + 30 + 60,
+            ),
+            (
+                checked(start_period="1m", interval="5s", timeout="2s")
+                | {"image": "private"},
+                "",
+                60 + 2 + 5,
+            ),
+        ],
+        every=3,
+    ),
 )
 def test_a_starting_task_is_probed_every_second_and_gets_no_less_time(
     tmp_path, web, dockerfile, seconds
@@ -96,24 +104,27 @@ def test_a_starting_task_is_probed_every_second_and_gets_no_less_time(
 
 @pytest.mark.parametrize(
     ("web", "dockerfile", "args"),
-    [
-        (WEB, "", {"host_options": HostOptions(host_image="debian-12")}),
-        (WEB | {"image": "private"}, "", {}),
-        (WEB | {"image": "redis:8"}, "", {}),
-        (WEB | {"deploy": {"update_config": {"order": "stop-first"}}}, "", {}),
-        (
-            WEB
-            | {
-                "volumes": ["data:/data"],
-                "deploy": {"update_config": {"order": "start-first"}},
-            },
-            "",
-            {},
-        ),
-        (checked(interval="1s"), "", {}),
-        (built(), "FROM scratch\nHEALTHCHECK --start-interval=3s CMD x", {}),
-        (built(), "FROM scratch\nHEALTHCHECK --interval=soon CMD x", {}),
-    ],
+    variations.sample(
+        [
+            (WEB, "", {"host_options": HostOptions(host_image="debian-12")}),
+            (WEB | {"image": "private"}, "", {}),
+            (WEB | {"image": "redis:8"}, "", {}),
+            (WEB | {"deploy": {"update_config": {"order": "stop-first"}}}, "", {}),
+            (
+                WEB
+                | {
+                    "volumes": ["data:/data"],
+                    "deploy": {"update_config": {"order": "start-first"}},
+                },
+                "",
+                {},
+            ),
+            (checked(interval="1s"), "", {}),
+            (built(), "FROM scratch\nHEALTHCHECK --start-interval=3s CMD x", {}),
+            (built(), "FROM scratch\nHEALTHCHECK --interval=soon CMD x", {}),
+        ],
+        every=3,
+    ),
     ids=[
         "older engine",
         "unreadable image",
@@ -163,20 +174,23 @@ def scale(replicas, **deploy):
 
 @pytest.mark.parametrize(
     ("web", "update", "rollback"),
-    [
-        (scale(4), 1, 1),
-        (scale(5), 2, 2),
-        (scale(9), 3, 3),
-        (scale(6, update_config={"monitor": "9s"}), 2, 2),
-        (scale(6, update_config={"parallelism": 1}), 1, 1),
-        (scale(6, update_config={"parallelism": 0}), 0, 1),
-        (scale(6, update_config={"delay": "0s"}), 1, 1),
-        (scale(6, rollback_config={"delay": "5s"}), 2, 1),
-        (scale(6, rollback_config={"order": "stop-first"}), 2, 1),
-        # The only host has 4 GiB, which suffice for eight tasks of 400 MiB, but seven of 520 MiB.
-        (scale(6) | {"mem_reservation": "400m"}, 2, 2),
-        (scale(6) | {"mem_reservation": "520m"}, 1, 1),
-    ],
+    variations.sample(
+        [
+            (scale(4), 1, 1),
+            (scale(5), 2, 2),
+            (scale(9), 3, 3),
+            (scale(6, update_config={"monitor": "9s"}), 2, 2),
+            (scale(6, update_config={"parallelism": 1}), 1, 1),
+            (scale(6, update_config={"parallelism": 0}), 0, 1),
+            (scale(6, update_config={"delay": "0s"}), 1, 1),
+            (scale(6, rollback_config={"delay": "5s"}), 2, 1),
+            (scale(6, rollback_config={"order": "stop-first"}), 2, 1),
+            # The only host has 4 GiB, which suffice for eight tasks of 400 MiB, but seven of 520 MiB.
+            (scale(6) | {"mem_reservation": "400m"}, 2, 2),
+            (scale(6) | {"mem_reservation": "520m"}, 1, 1),
+        ],
+        every=3,
+    ),
 )
 def test_a_quarter_of_the_replicas_is_updated_at_once(tmp_path, web, update, rollback):
     service = deploy(tmp_path, web)

@@ -8,6 +8,8 @@ import sys
 
 import pytest
 
+from tests import variations
+
 pytestmark = pytest.mark.slow
 
 _ROOT = pathlib.Path(__file__).parents[3]
@@ -68,15 +70,18 @@ def test_convert_prints_specs_without_the_data_of_secrets(files):
 @pytest.mark.parametrize("command", [("convert", "--stack", "shop"), ("check",)])
 @pytest.mark.parametrize(
     ("text", "reading"),
-    [
-        ("version: '3.8'\n", ""),
-        ("", ""),
-        (
-            "version: '3.8'\ninclude: []\n",
-            "c.yaml: read as docker compose reads it, "
-            "since docker stack deploy does not support include.\n",
-        ),
-    ],
+    variations.sample(
+        [
+            ("version: '3.8'\n", ""),
+            ("", ""),
+            (
+                "version: '3.8'\ninclude: []\n",
+                "c.yaml: read as docker compose reads it, "
+                "since docker stack deploy does not support include.\n",
+            ),
+        ],
+        every=2,
+    ),
 )
 def test_a_command_names_the_dialect_only_if_the_version_suggests_another(
     files, command, text, reading
@@ -397,7 +402,9 @@ def test_every_command_has_help(files, command):
     assert "--dialect {stack,spec}" in done.stdout
 
 
-@pytest.mark.parametrize("name", ["Bad Name", "Shop", "1shop", "a" * 32, ""])
+@pytest.mark.parametrize(
+    "name", variations.first(["Bad Name", "Shop", "1shop", "a" * 32, ""])
+)
 def test_an_invalid_stack_name_is_refused(files, name):
     done = _run(files, "convert", "a.yaml", "--stack", name)
 

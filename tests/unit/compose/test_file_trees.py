@@ -10,7 +10,7 @@ import pytest
 
 from azure_swarm import compose
 from azure_swarm.compose import dockerfiles, env_sources, file_trees
-from tests import checkout
+from tests import checkout, variations
 from tests.unit.compose import case_files
 
 _CASES = [
@@ -92,7 +92,9 @@ def cases(tmp_path_factory):
     )
 
 
-@pytest.mark.parametrize("case", _CASES, ids=lambda case: case.name)
+@pytest.mark.parametrize(
+    "case", variations.sample(_CASES, every=4), ids=lambda case: case.name
+)
 def test_a_case_has_equal_specs_after_it_was_stored(cases, case):
     files = [cases / file.relative_to(case_files.ROOT) for file in case.files]
     variables = {"HOME": "/home/somebody", **case.environment}

@@ -12,6 +12,7 @@ import yaml
 
 from azure_swarm import compose
 from azure_swarm.compose import reference
+from tests import variations
 
 _GUIDE = pathlib.Path(__file__).parents[3] / "docs/api/compose-keys.md"
 
@@ -127,7 +128,11 @@ def _convert(folder, value):
 
 
 @pytest.mark.parametrize(
-    "path", [key.path for key in reference.list_keys() if "honoured" in key.treatment]
+    "path",
+    variations.sample(
+        [key.path for key in reference.list_keys() if "honoured" in key.treatment],
+        every=4,
+    ),
 )
 def test_a_key_that_is_honoured_changes_something(path, files, every_key):
     whole = _convert(files, every_key)

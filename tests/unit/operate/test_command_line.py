@@ -15,7 +15,7 @@ from azure_swarm.cli import commands, declarations, global_options
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.stack import pulumi_cli
 from azure_swarm.providers.swarm.transport import manager_errors
-from tests import checkout, command_line
+from tests import checkout, command_line, variations
 from tests.doubles.fake_pulumi import FakePulumi
 from tests.unit.operate.commands.test_commands import make_pulumi
 from tests.unit.operate.hosts import test_power
@@ -88,7 +88,7 @@ def calls(monkeypatch):
     return seen
 
 
-@pytest.mark.parametrize("name", commands.list_names())
+@pytest.mark.parametrize("name", variations.sample(commands.list_names(), every=3))
 def test_the_examples_of_a_command_are_command_lines(name, calls):
     examples = [line.partition(">")[0] for line in declarations.COMMANDS[name].examples]
 

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from tests import checkout
+from tests import checkout, variations
 from tests.upgrade import releases
 
 pytestmark = pytest.mark.slow
@@ -30,19 +30,22 @@ def variables(tmp_path_factory):
 
 @pytest.mark.parametrize(
     ("line", "expected"),
-    [
-        ("azure-swarm st", ["status"]),
-        ("azure-swarm status --w", ["--watch"]),
-        ("azure-swarm status -s p", ["prod"]),
-        ("azure-swarm status --cloud ", ["sandbox", "azure"]),
-        ("azure-swarm ssh -s test --cloud azure --host m", ["manager-0"]),
-        ("azure-swarm logs -s test --cloud azure shop_w", ["shop_web"]),
-        ("azure-swarm -s p", ["prod"]),
-        ("azure-swarm -y --cloud a", ["azure"]),
-        ("azure-swarm -s prod st", ["status"]),
-        ("azure-swarm -s test --cloud azure logs shop_w", ["shop_web"]),
-        ("azure-swarm unknown ", []),
-    ],
+    variations.sample(
+        [
+            ("azure-swarm st", ["status"]),
+            ("azure-swarm status --w", ["--watch"]),
+            ("azure-swarm status -s p", ["prod"]),
+            ("azure-swarm status --cloud ", ["sandbox", "azure"]),
+            ("azure-swarm ssh -s test --cloud azure --host m", ["manager-0"]),
+            ("azure-swarm logs -s test --cloud azure shop_w", ["shop_web"]),
+            ("azure-swarm -s p", ["prod"]),
+            ("azure-swarm -y --cloud a", ["azure"]),
+            ("azure-swarm -s prod st", ["status"]),
+            ("azure-swarm -s test --cloud azure logs shop_w", ["shop_web"]),
+            ("azure-swarm unknown ", []),
+        ],
+        every=5,
+    ),
 )
 def test_the_command_completes_its_words(line, expected, variables):
     script = f"""

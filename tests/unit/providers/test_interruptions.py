@@ -7,6 +7,7 @@ import math
 import pytest
 
 from azure_swarm.providers import kit
+from tests import variations
 from tests.doubles import memory_swarm, swarm_provider, virtual_time
 from tests.doubles.provider_process import ProviderProcess
 
@@ -38,7 +39,7 @@ def _interrupt(provider, at, before, action):
 
 @pytest.mark.parametrize("before", [True, False])
 @pytest.mark.parametrize("host", ["worker-1", "manager-2"])
-@pytest.mark.parametrize("at", range(1, 14))
+@pytest.mark.parametrize("at", variations.sample(range(1, 14), every=3))
 def test_a_leave_interrupted_anywhere_is_finished_by_the_next(host, at, before):
     provider = _three()
     node = provider.join_all()[host]
@@ -54,7 +55,7 @@ def test_a_leave_interrupted_anywhere_is_finished_by_the_next(host, at, before):
 
 @pytest.mark.parametrize("before", [True, False])
 @pytest.mark.parametrize("host", ["worker-1", "manager-2"])
-@pytest.mark.parametrize("at", range(1, 14))
+@pytest.mark.parametrize("at", variations.sample(range(1, 14), every=3))
 def test_a_leave_interrupted_anywhere_can_be_taken_back(host, at, before):
     provider = _three()
     node = provider.join_all()[host]

@@ -13,6 +13,7 @@ from azure_swarm.providers.swarm.types.registry_password import RegistryPassword
 from azure_swarm.providers.swarm.volumes import backup_vault, managed_disk, snapshots
 from azure_swarm.sandbox import endpoint, home
 from azure_swarm.sandbox.types import backups
+from tests import variations
 from tests.doubles import virtual_time
 from tests.unit.sandbox import azure, test_attachments, test_doors
 from tests.unit.sandbox.test_attachments import _DISK, _NEW, _OLD
@@ -157,7 +158,7 @@ def test_each_request_is_waited_for_as_long_as_azure_says(
     assert cloud.too_early == []
 
 
-@pytest.mark.parametrize("sent", _REQUESTS)
+@pytest.mark.parametrize("sent", variations.sample(_REQUESTS, every=4))
 def test_a_failed_request_names_azures_reason(cloud, monkeypatch, sent):
     method, word = sent.split()
     monkeypatch.setenv("SANDBOX_FAIL", f"^{method} .*/{word}(/[^/]+)?$")

@@ -11,7 +11,7 @@ import yaml
 from azure_swarm import hints, operate, scaffold
 from azure_swarm.engine_api import Service
 from azure_swarm.scaffold import project
-from tests import checkout, command_line, manual
+from tests import checkout, command_line, manual, variations
 
 PIN = "git+https://example.org/azure-swarm.git@1234567"
 WEB = "services: {web: {image: nginx}}"
@@ -248,7 +248,7 @@ def test_repeated_files_are_merged_in_order(tmp_path, capsys):
     assert Service(service.inputs["spec"]).image == "httpd:latest"
 
 
-@pytest.mark.parametrize("has_override", [True, False])
+@pytest.mark.parametrize("has_override", variations.first([True, False]))
 def test_a_second_run_shows_the_lines_that_it_would_add(notes, has_override):
     content = yaml.safe_load((notes / "compose.yaml").read_text())
     content["services"]["mail"] = {"image": "axllent/mailpit"}

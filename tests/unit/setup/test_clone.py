@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from tests import checkout
+from tests import checkout, variations
 
 pytestmark = pytest.mark.slow
 
@@ -67,11 +67,13 @@ def laptop(tmp_path_factory):
 
 @pytest.mark.parametrize(
     ("line", "folder"),
-    [
-        ("make up", "."),
-        ("../azure-swarm status", "docs"),
-        ('"$HOME/my clone/azure-swarm" status', "docs"),
-    ],
+    variations.first(
+        [
+            ("make up", "."),
+            ("../azure-swarm status", "docs"),
+            ('"$HOME/my clone/azure-swarm" status', "docs"),
+        ]
+    ),
 )
 def test_the_advice_of_a_command_runs_as_printed(laptop, line, folder):
     output = laptop.run(line, folder)
@@ -90,11 +92,13 @@ def test_advice_has_the_plain_name_if_the_command_is_on_path(laptop, tmp_path):
 
 @pytest.mark.parametrize(
     ("shell", "folder"),
-    [
-        ("", "."),
-        ("./azure-swarm sandbox", "."),
-        ("../../azure-swarm sandbox", "examples/yaml"),
-    ],
+    variations.first(
+        [
+            ("", "."),
+            ("./azure-swarm sandbox", "."),
+            ("../../azure-swarm sandbox", "examples/yaml"),
+        ]
+    ),
 )
 def test_the_advice_of_a_program_runs_as_printed(laptop, shell, folder):
     python = f"env PYTHONPATH='{laptop.clone}' '{laptop.clone}/.venv/bin/python'"

@@ -179,14 +179,17 @@ def project(tmp_path):
 
 @pytest.mark.parametrize(
     "line",
-    [
-        "up",
-        "status --cloud=sandbox",
-        "sandbox pulumi up",
-        "sweep",
-        "-s prod up",
-        "exec web -- echo --cloud azure",
-    ],
+    variations.sample(
+        [
+            "up",
+            "status --cloud=sandbox",
+            "sandbox pulumi up",
+            "sweep",
+            "-s prod up",
+            "exec web -- echo --cloud azure",
+        ],
+        every=5,
+    ),
 )
 def test_a_command_for_the_sandbox_stops_before_it_installs_anything(
     line, mac, project
@@ -199,7 +202,10 @@ def test_a_command_for_the_sandbox_stops_before_it_installs_anything(
 
 
 @pytest.mark.parametrize(
-    "line", ["up --help", "role 123", "status --cloud azure", "--cloud azure status"]
+    "line",
+    variations.first(
+        ["up --help", "role 123", "status --cloud azure", "--cloud azure status"], 3
+    ),
 )
 def test_other_commands_are_not_refused(line, mac):
     done = mac.run(test_make.ROOT, *line.split())

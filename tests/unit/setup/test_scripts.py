@@ -9,7 +9,7 @@ import sys
 import pytest
 import yaml
 
-from tests import wheels
+from tests import variations, wheels
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 # The commands that the scripts need. Tests add others to PATH.
@@ -142,10 +142,12 @@ def write_wheel(folder, name, version, metadata):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "lock"),
-    [
-        ("venv", "requirements.txt"),
-        ("judge audit", "tools/setup/audit-requirements.txt"),
-    ],
+    variations.first(
+        [
+            ("venv", "requirements.txt"),
+            ("judge audit", "tools/setup/audit-requirements.txt"),
+        ]
+    ),
 )
 def test_a_newly_published_version_is_ignored(machine, tmp_path, command, lock):
     """Debian 12's pip does not apply the pin of a package to the same package with extras."""
@@ -317,7 +319,7 @@ def test_the_proxy_variables_are_set_in_lower_case_too(machine, tmp_path):
     )
 
 
-@pytest.mark.parametrize("module", ["mutants", "goldens"])
+@pytest.mark.parametrize("module", variations.first(["mutants", "goldens"]))
 def test_help_explains_a_command_without_running_it(module):
     command = [sys.executable, "-m", f"tests.{module}", "--help"]
     done = subprocess.run(command, cwd=CHECKOUT, capture_output=True, text=True)

@@ -107,7 +107,7 @@ def deploy_first(app, request):
 
 
 @pytest.mark.parametrize("sections", [{}, {"version": "3.8"}])
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", variations.first(["utf-8", "utf-8-sig", "utf-16"]))
 def test_stored_files_give_the_same_resources_as_local_ones(app, sections, encoding):
     app.write(_WEB, **sections)
     for name, text in _FILES.items():

@@ -8,6 +8,7 @@ import yaml
 
 from azure_swarm.components import last_update
 from azure_swarm.components.swarm.sites import built_in
+from tests import variations
 from tests.unit.stacks import environments
 
 pytestmark = pytest.mark.slow
@@ -63,7 +64,8 @@ def test_the_buffer_neither_ties_the_proxies_to_the_disk_nor_warns(tmp_path, war
 
 
 @pytest.mark.parametrize(
-    ("changes", "timeout"), [({}, "60s"), ({"sitesTimeoutSeconds": 0}, "0s")]
+    ("changes", "timeout"),
+    variations.first([({}, "60s"), ({"sitesTimeoutSeconds": 0}, "0s")]),
 )
 def test_both_ports_get_the_time_for_a_request(tmp_path, changes, timeout):
     config = deploy(tmp_path, **changes).one("swarm:index:Config", "sites_traefik")
@@ -94,13 +96,26 @@ def test_the_stand_in_gets_the_tag_of_the_default_version():
 
 @pytest.mark.parametrize(
     ("names", "known", "directory", "expected"),
-    [
-        (NAMES, {}, LETS_ENCRYPT, [TOO_MANY]),
-        ([*NAMES[:50], "n.other.co.uk"], {}, LETS_ENCRYPT, []),
-        (NAMES, {}, STAGING, []),
-        (NAMES, {"names": NAMES[:1], "acmeDirectory": LETS_ENCRYPT}, LETS_ENCRYPT, []),
-        (NAMES, {"names": NAMES, "acmeDirectory": STAGING}, LETS_ENCRYPT, [TOO_MANY]),
-    ],
+    variations.first(
+        [
+            (NAMES, {}, LETS_ENCRYPT, [TOO_MANY]),
+            ([*NAMES[:50], "n.other.co.uk"], {}, LETS_ENCRYPT, []),
+            (NAMES, {}, STAGING, []),
+            (
+                NAMES,
+                {"names": NAMES[:1], "acmeDirectory": LETS_ENCRYPT},
+                LETS_ENCRYPT,
+                [],
+            ),
+            (
+                NAMES,
+                {"names": NAMES, "acmeDirectory": STAGING},
+                LETS_ENCRYPT,
+                [TOO_MANY],
+            ),
+        ],
+        2,
+    ),
     ids=["new", "two domains", "another authority", "one known", "after staging"],
 )
 def test_more_new_names_than_lets_encrypt_certifies_are_a_warning(

@@ -12,6 +12,7 @@ from azure_swarm.operate.hosts import restarts
 from azure_swarm.operate.stack import state
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport.hosts import HostUnreachable
+from tests import variations
 from tests.doubles import memory_swarm, swarm_provider, virtual_time
 from tests.unit.operate.health import test_jobs
 from tests.unit.providers.services import test_revival
@@ -350,7 +351,7 @@ def test_no_manager_is_restarted_while_another_is_locked(machines):
 
 
 @pytest.mark.parametrize("before", [True, False])
-@pytest.mark.parametrize("change", range(1, 11))
+@pytest.mark.parametrize("change", variations.sample(range(1, 11), every=3))
 def test_an_interrupted_run_can_continue(machines, change, before):
     _require_restart(machines, "worker-0")
     machines.interrupt_at = change

@@ -15,6 +15,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClientSource,
 )
 from azure_swarm.providers.swarm.types.nodes import LeaveQueue, SwarmNode
+from tests import variations
 from tests.doubles import swarm_provider, virtual_time
 
 pytestmark = pytest.mark.slow
@@ -219,7 +220,7 @@ def test_after_a_failure_only_dead_workers_are_still_removed(dead, leaves, monke
     assert (run.nodes["worker-1"].id not in run.provider.swarm.nodes) is leaves
 
 
-@pytest.mark.parametrize("at", range(1, 8))
+@pytest.mark.parametrize("at", variations.sample(range(1, 8), every=3))
 def test_an_interrupted_leave_is_finished_first(at):
     run = _replaced()
     run.provider.machines.interrupt_at = len(run.provider.machines.changes) + at

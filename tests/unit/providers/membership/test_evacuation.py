@@ -14,6 +14,7 @@ from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.hosts import EngineError, HostUnreachable
 from azure_swarm.providers.swarm.transport.manager_errors import NoManager, QuorumLost
 from azure_swarm.providers.swarm.transport.swarm_client import SwarmClient
+from tests import variations
 from tests.doubles import memory_tasks, swarm_provider, virtual_time
 
 _WORKERS = {"Constraints": ["node.role==worker"]}
@@ -191,7 +192,7 @@ def test_failing_tasks_do_not_block_a_leave():
     assert provider.warnings == []
 
 
-@pytest.mark.parametrize("at", range(1, 40))
+@pytest.mark.parametrize("at", variations.sample(range(1, 40), every=4))
 def test_services_may_be_deleted_at_any_time_during_a_leave(at, monkeypatch):
     provider, node = _make()
     objects = provider.swarm.objects

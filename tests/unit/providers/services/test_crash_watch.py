@@ -3,6 +3,7 @@
 import pytest
 
 from azure_swarm.providers import kit
+from tests import variations
 from tests.doubles import swarm_provider, virtual_time
 
 _CRASHES = "sleep 8; exit 1"
@@ -48,7 +49,7 @@ def test_the_watch_ends_20_seconds_after_the_last_start(provider, replicas):
     assert 13 < watched - unwatched <= 15
 
 
-@pytest.mark.parametrize("replicas", [1, 4])
+@pytest.mark.parametrize("replicas", variations.first([1, 4]))
 @pytest.mark.parametrize("seconds", [8, 18])
 def test_a_crash_fails_the_update_and_is_restored_without_a_watch(
     provider, seconds, replicas
@@ -114,7 +115,8 @@ def test_a_new_service_may_crash_for_two_minutes(provider):
 
 
 @pytest.mark.parametrize(
-    "update", [{"FailureAction": "continue"}, {"MaxFailureRatio": 0.5}]
+    "update",
+    variations.first([{"FailureAction": "continue"}, {"MaxFailureRatio": 0.5}]),
 )
 def test_an_update_that_allows_failures_may_crash_for_two_minutes(provider, update):
     service = _create(provider, _spec(**update))

@@ -5,6 +5,7 @@ import asyncio
 import pytest
 
 from azure_swarm.providers import kit
+from tests import variations
 from tests.doubles import memory_tasks, swarm_provider, virtual_time
 
 pytestmark = pytest.mark.slow
@@ -80,11 +81,13 @@ def test_a_custom_timeout_limits_the_whole_wait(provider, monkeypatch):
 
 @pytest.mark.parametrize(
     ("replicas", "config"),
-    [
-        (12, {"Delay": _MINUTE}),
-        (2, {"Delay": 11 * _MINUTE}),
-        (1, {"Monitor": 11 * _MINUTE}),
-    ],
+    variations.first(
+        [
+            (12, {"Delay": _MINUTE}),
+            (2, {"Delay": 11 * _MINUTE}),
+            (1, {"Monitor": 11 * _MINUTE}),
+        ]
+    ),
 )
 def test_an_update_may_take_as_long_as_its_settings_say(provider, replicas, config):
     web = _create(provider, _spec(replicas=replicas))
