@@ -32,12 +32,12 @@ def list_changing(
 
     They are added one at a time, because the effect of one may depend on another.
     """
-    running = [
-        project
-        for project in projects
-        if project.stack in record.list_applications(stored.list_known())
-        or any(deployed(f"{project.stack}_{key}") for key in project.services)
-    ]
+    recorded = record.list_applications(stored.list_known())
+    running = []
+    for project in projects:
+        names = [f"{project.stack}_{key}" for key in project.services]
+        if project.stack in recorded or any(map(deployed, names)):
+            running.append(project)
     absent = set(shared)
     for project in running:
         absent -= _list_required(project, environment, absent)
@@ -80,7 +80,8 @@ def _is_changed_by(
         after = _load(project, environment, absent - {name})
     except compose.ComposeError:
         return True
-    old, new = _describe(before), _describe(after)
+    old = _describe(before)
+    new = _describe(after)
     services = {
         key: deployed(f"{project.stack}_{key}")
         for key in {*before.services, *after.services}
@@ -97,7 +98,8 @@ def _is_changed_by(
     if files and name in files.variables and not is_in_env_file:
         return False
     running = _index_facts(services)
-    old_facts, new_facts = _index_facts(old["services"]), _index_facts(new["services"])
+    old_facts = _index_facts(old["services"])
+    new_facts = _index_facts(new["services"])
     has_new = running & (new_facts - old_facts)
     has_old = running & (old_facts - new_facts)
     return bool(has_old or not has_new)

@@ -23,7 +23,7 @@ def keep_deployed(project: model.Project, deployed: data_folders.Deployed) -> No
     if not project.uses_own_name:
         return
     specs = {
-        name: [Service(spec) for spec in deployed(f"{project.stack}_{name}")]
+        name: list(map(Service, deployed(f"{project.stack}_{name}")))
         for name in project.services
     }
     older = _load(project, reads_project_name=True) if any(specs.values()) else None

@@ -58,9 +58,7 @@ class Provider(base.Provider):
     token = "swarm"
     secret_inputs = ["operator_private_key"]
 
-    def __init__(
-        self, name: str, args: ProviderArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: ProviderArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -87,12 +85,7 @@ class SshAuthority(base.Resource):
     operator_private_key: pulumi.Output[str]
     """The operator's private key, in OpenSSH format."""
 
-    def __init__(
-        self,
-        name: str,
-        args: SshAuthorityArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: SshAuthorityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -121,12 +114,7 @@ class HostIdentity(base.Resource):
     certificate: pulumi.Output[str]
     """The host's certificate, in OpenSSH format."""
 
-    def __init__(
-        self,
-        name: str,
-        args: HostIdentityArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: HostIdentityArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -148,12 +136,7 @@ class RandomToken(base.Resource):
     hash: pulumi.Output[str]
     """The token's bcrypt hash, for use in htpasswd files."""
 
-    def __init__(
-        self,
-        name: str,
-        args: RandomTokenArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: RandomTokenArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -175,12 +158,7 @@ class FixedOutput(base.Resource):
     value: pulumi.Output[str]
     """The last known value of `output`."""
 
-    def __init__(
-        self,
-        name: str,
-        args: FixedOutputArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: FixedOutputArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -205,12 +183,7 @@ class GroupShare(base.Resource):
     name: pulumi.Output[str]
     """The group's name."""
 
-    def __init__(
-        self,
-        name: str,
-        args: GroupShareArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: GroupShareArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -242,12 +215,7 @@ class RegistryPassword(base.Resource):
     creation_time: pulumi.Output[str]
     """The time when Azure created the password, which distinguishes it from a later password in the same slot."""
 
-    def __init__(
-        self,
-        name: str,
-        args: RegistryPasswordArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: RegistryPasswordArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -282,9 +250,7 @@ class ImageCopy(base.Resource):
     source_digest: pulumi.Output[str]
     """The digest of the source."""
 
-    def __init__(
-        self, name: str, args: ImageCopyArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: ImageCopyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -309,12 +275,7 @@ class ServerCertificate(base.Resource):
     private_key: pulumi.Output[str]
     """The server's private key."""
 
-    def __init__(
-        self,
-        name: str,
-        args: ServerCertificateArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: ServerCertificateArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -338,12 +299,7 @@ class MachineSettings(base.Resource):
 
     token = "swarm:index:MachineSettings"
 
-    def __init__(
-        self,
-        name: str,
-        args: MachineSettingsArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: MachineSettingsArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -387,9 +343,7 @@ class HostReady(base.Resource):
     memory_bytes: pulumi.Output[int]
     """The host's total memory in bytes."""
 
-    def __init__(
-        self, name: str, args: HostReadyArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: HostReadyArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -424,12 +378,7 @@ class HostSoftware(base.Resource):
     token = "swarm:index:HostSoftware"
     secret_inputs = ["config"]
 
-    def __init__(
-        self,
-        name: str,
-        args: HostSoftwareArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: HostSoftwareArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -451,9 +400,7 @@ class HostText(base.Resource):
     token = "swarm:index:HostText"
     secret_inputs = ["text"]
 
-    def __init__(
-        self, name: str, args: HostTextArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: HostTextArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -472,12 +419,7 @@ class HostOperators(base.Resource):
 
     token = "swarm:index:HostOperators"
 
-    def __init__(
-        self,
-        name: str,
-        args: HostOperatorsArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: HostOperatorsArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -514,12 +456,7 @@ class AttachedDisk(base.Resource):
     added_at: pulumi.Output[Mapping[str, Any]]
     """The time at which an update added each volume. Older backups do not contain it."""
 
-    def __init__(
-        self,
-        name: str,
-        args: AttachedDiskArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: AttachedDiskArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -547,12 +484,7 @@ class BackupSchedule(base.Resource):
     lost_disk: pulumi.Output[bool]
     """Whether a refresh has found the disk deleted, and with it a role of the vault."""
 
-    def __init__(
-        self,
-        name: str,
-        args: BackupScheduleArgs,
-        opts: pulumi.ResourceOptions | None = None,
-    ) -> None:
+    def __init__(self, name: str, args: BackupScheduleArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -580,9 +512,7 @@ class Container(base.Resource):
     container_id: pulumi.Output[str]
     """The container's id."""
 
-    def __init__(
-        self, name: str, args: ContainerArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: ContainerArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -632,9 +562,7 @@ class Swarm(base.Resource):
     unlock_key: pulumi.Output[str]
     """The key that unlocks managers after a restart, or empty if `autolock` is disabled."""
 
-    def __init__(
-        self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: SwarmArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -671,9 +599,7 @@ class SwarmNode(base.Resource):
     address: pulumi.Output[str]
     """The node's IP address in the subnet."""
 
-    def __init__(
-        self, name: str, args: SwarmNodeArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: SwarmNodeArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -701,9 +627,7 @@ class Network(base.Resource):
     replaced: pulumi.Output[Sequence[Any]]
     """The ids of the old networks that this network replaces, which Pulumi deletes later."""
 
-    def __init__(
-        self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: NetworkArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -734,9 +658,7 @@ class Config(base.Resource):
     """The object's name in the swarm. It includes a hash of the content, unless an existing object was adopted under
     the base name."""
 
-    def __init__(
-        self, name: str, args: ConfigArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: ConfigArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -771,9 +693,7 @@ class Secret(base.Resource):
     """The object's name in the swarm. It includes a hash of the content, unless an existing object was adopted under
     the base name."""
 
-    def __init__(
-        self, name: str, args: SecretArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: SecretArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
 
 
@@ -824,7 +744,5 @@ class Service(base.Resource):
     """The image in the live service's spec, including the digest if its tag was resolved. If an older state is missing
     this output, the next update or refresh adds it."""
 
-    def __init__(
-        self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None
-    ) -> None:
+    def __init__(self, name: str, args: ServiceArgs, opts: pulumi.ResourceOptions | None = None) -> None:
         super().__init__(name, args, opts)
