@@ -169,16 +169,13 @@ def test_the_manual_has_at_most_45000_words():
     assert sum(words) <= 45_000
 
 
-def test_only_the_upgrade_guide_and_the_reference_describe_the_older_defaults():
-    older = re.compile(
-        r"defaults_?version[`:\s]+1|\bversion\s1\b(?!\.\d)", re.IGNORECASE
-    )
+def test_only_the_rows_of_the_setting_mention_versions_of_the_defaults():
+    version = re.compile(r"defaults_?version|\bversion \d of the defaults", re.I)
+    files = [ROOT / "README.md", *ROOT.glob("docs/**/*.md")]
 
-    pages = {
-        file.name for file in ROOT.glob("docs/*.md") if older.search(file.read_text())
-    }
+    pages = {file.name for file in files if version.search(file.read_text())}
 
-    assert pages == {"upgrade.md", "settings.md"}
+    assert pages == {"settings.md", "components.md"}
 
 
 def test_the_makefile_has_every_command():

@@ -52,6 +52,18 @@ def test_a_deployed_value_with_the_older_name_is_refused(tmp_path, text):
         convert(load(tmp_path, text), [old.source])
 
 
+def test_the_advice_keeps_a_project_name_from_an_env_file(tmp_path):
+    (tmp_path / "db.env").write_text("COMPOSE_PROJECT_NAME=shop\n")
+    text = "services:\n  db:\n    image: x\n    env_file: db.env\n"
+    old = convert_as_older(load(tmp_path, text))
+    with pytest.raises(compose.ComposeError, match="in the service's environment"):
+        convert(load(tmp_path, text), [old.source])
+
+    text += "    environment: {COMPOSE_PROJECT_NAME: shop}\n"
+
+    assert convert(load(tmp_path, text), [old.source]).environment == old.environment
+
+
 @pytest.mark.parametrize(
     ("mount", "rest"),
     [
