@@ -9,7 +9,7 @@ import sys
 import pytest
 
 import azure_swarm
-from tests import components_page, goldens, manual, variations
+from tests import components_page, goldens, manual
 
 pytestmark = pytest.mark.slow
 
@@ -90,7 +90,7 @@ def run_tests(folder):
     )
 
 
-@pytest.mark.parametrize("document", variations.first(HEADINGS))
+@pytest.mark.parametrize("document", HEADINGS)
 def test_the_documented_program_passes_its_tests(document, tmp_path):
     write_program(_ROOT, document, tmp_path)
 
