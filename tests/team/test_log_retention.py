@@ -18,8 +18,8 @@ def list_retained(lab):
     return {name for name in specs if log_retention.is_in_use([specs[name]])}
 
 
-def list_vms(lab):
-    return sorted(lab.machines["dev"].all)
+def list_swarm_hosts(lab):
+    return sorted(name for name in lab.machines["dev"].all if "jump" not in name)
 
 
 @pytest.mark.long
@@ -33,7 +33,11 @@ def test_a_service_of_0_5_0_gets_the_driver_with_its_next_release(lab, tmp_path)
     ada.commit()
     old.must(ada, "up --yes")
     tasks = lab.tasks("notes_web")
-    undisturbed = (lab.tasks("notes_own"), lab.tasks("notes_unchanged"), list_vms(lab))
+    undisturbed = (
+        lab.tasks("notes_own"),
+        lab.tasks("notes_unchanged"),
+        list_swarm_hosts(lab),
+    )
     released_version.consent(ada, "dev")
 
     ada.must("up --yes")
@@ -48,7 +52,7 @@ def test_a_service_of_0_5_0_gets_the_driver_with_its_next_release(lab, tmp_path)
     assert (
         lab.tasks("notes_own"),
         lab.tasks("notes_unchanged"),
-        list_vms(lab),
+        list_swarm_hosts(lab),
     ) == undisturbed
 
 

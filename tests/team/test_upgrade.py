@@ -91,11 +91,12 @@ def list_numbers(result):
     ],
 )
 def test_an_upgrade_keeps_the_history_and_restarts_nothing(lab, old, ada, first_run):
+    # 3997c0c tells the user to do this after a rollback.
+    ada.git("revert", "--no-edit", "HEAD")
+    old.must(ada, "up --yes")
     before = old.must(ada, "releases --json")
     assert list_numbers(before) == [(3, False), (2, True), (1, False)]
     tasks = list_tasks(lab)
-    # 3997c0c tells the user to do this after a rollback.
-    ada.git("revert", "--no-edit", "HEAD")
     released_version.consent(ada, "dev")
 
     assert first_run(ada).code == 0
