@@ -40,3 +40,9 @@ def fast_lab(tmp_path, tmp_path_factory):
             yield opened
     finally:
         folder.rename(tmp_path / folder.name)
+
+
+@pytest.fixture(params=["fast_lab", pytest.param("lab", marks=pytest.mark.long)])
+def any_lab(request):
+    """The fast lab in CI, and also the lab with the real Pulumi among the long tests."""
+    return request.getfixturevalue(request.param)

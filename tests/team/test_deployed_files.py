@@ -90,12 +90,14 @@ def test_the_preview_and_the_verdict_name_an_edit_and_the_way_to_deploy_it(fast_
     assert WAITING not in followed.text + ada.must(KEEP).text
 
 
-def test_plain_pulumi_keeps_the_files_and_names_a_variable_that_deploys_them(lab):
-    """The real engine, a new clone, and a main that has moved or deleted every file."""
+def test_plain_pulumi_keeps_the_files_and_names_a_variable_that_deploys_them(any_lab):
+    """A new clone, and a main that has moved or deleted every file."""
     web = WEB | {"volumes": ["./site.conf:/site.conf:ro"]}
-    ada = lab.start({"web": web}, {"site.conf": "private-text"}, stacks=ahead.STACKS)
+    ada = any_lab.start(
+        {"web": web}, {"site.conf": "private-text"}, stacks=ahead.STACKS
+    )
     ahead.ship(ada)
-    tasks = ahead.list_tasks(lab)
+    tasks = ahead.list_tasks(any_lab)
     ada.git("rm", "site.conf")
     ada.git("mv", "web", "app")
     ada.compose({"web": WEB | {"build": "app"}})
@@ -105,7 +107,7 @@ def test_plain_pulumi_keeps_the_files_and_names_a_variable_that_deploys_them(lab
 
     kept = bob.pulumi(line)
 
-    assert (kept.code, ahead.list_tasks(lab)) == (0, tasks)
+    assert (kept.code, ahead.list_tasks(any_lab)) == (0, tasks)
     assert "The edits of compose.yaml, site.conf, web/Dockerfile wait" in kept.text
     assert "private-text" not in kept.text
     (record,) = [
@@ -118,7 +120,7 @@ def test_plain_pulumi_keeps_the_files_and_names_a_variable_that_deploys_them(lab
     name, value = re.search(r"run '(\w+)=(\w+) pulumi up -s prod'", kept.text).groups()
     bob.variables[name] = value
     assert bob.pulumi(line).code == 0
-    assert ahead.list_mounted(lab, "web") == []
+    assert ahead.list_mounted(any_lab, "web") == []
 
 
 @pytest.mark.long

@@ -62,15 +62,15 @@ def test_a_clone_without_the_packages_is_refused_until_they_are_excluded(fast_la
     assert fast_lab.running() == {"web": "v2"}
 
 
-def test_plain_pulumi_refuses_it_too_without_building(lab):
-    ada = _start(lab)
+def test_plain_pulumi_refuses_it_too_without_building(any_lab):
+    ada = _start(any_lab)
     ada.must(UP)
     runner = _clone_next_commit(ada)
 
     refusal = runner.pulumi("up -s dev --yes --skip-preview")
 
     assert "the new image would be incomplete" in _flatten(refusal)
-    assert (runner.builds, lab.running()) == ([], {"web": "v1"})
+    assert (runner.builds, any_lab.running()) == ([], {"web": "v1"})
 
 
 @pytest.mark.parametrize(

@@ -12,23 +12,18 @@ platform = pulumi.ComponentResource("my:Platform", "platform", None, pulumi.Reso
 Cluster("main", ARGS, pulumi.ResourceOptions(parent=platform))
 """
 _OUTER = 'outer = pulumi.ComponentResource("my:Outer", "outer")\n'
-_LONG = pytest.mark.long
+
+# In CI, tests/unit/operate/stack covers the refusal of a moved resource.
+pytestmark = pytest.mark.long
 
 
 @pytest.mark.parametrize(
     ("code", "old", "new", "named"),
     [
         pytest.param(_CLUSTER, "", "parent=outer", "the Cluster 'main'.", id="into"),
+        pytest.param(_CLUSTER, "parent=outer", "", "the Cluster 'main'.", id="out"),
         pytest.param(
-            _CLUSTER, "parent=outer", "", "the Cluster 'main'.", id="out", marks=_LONG
-        ),
-        pytest.param(
-            _PLATFORM,
-            "",
-            "parent=outer",
-            "$my:Platform::platform.",
-            id="own",
-            marks=_LONG,
+            _PLATFORM, "", "parent=outer", "$my:Platform::platform.", id="own"
         ),
     ],
 )

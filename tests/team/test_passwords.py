@@ -160,10 +160,10 @@ def mysql(request):
 
 
 def test_a_rejected_password_is_refused_until_the_printed_command_has_run(
-    lab, postgres
+    any_lab, postgres
 ):
     job = _client(restart="no")
-    team = _Team(lab, postgres, db=_postgres(), web=_client(), migrate=job)
+    team = _Team(any_lab, postgres, db=_postgres(), web=_client(), migrate=job)
     team.store(_NEW)
 
     refusal = team.refuse()
@@ -173,7 +173,7 @@ def test_a_rejected_password_is_refused_until_the_printed_command_has_run(
     assert "and notes_migrate, notes_web would be locked out" in refusal
     assert plain.code != 0
     assert _list_commands(plain.text) == [change, show]
-    assert _OLD in str(lab.specs()["notes_web"])
+    assert _OLD in str(any_lab.specs()["notes_web"])
     assert team.type(show) == f"{_OLD}\n"
     team.type(change, _TWICE)
     deployed = team.up()

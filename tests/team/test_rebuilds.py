@@ -216,8 +216,8 @@ def test_cache_options_neither_end_a_rollback_nor_change_an_image(fast_lab, is_o
     assert [_get_image(fast_lab, name) for name in SERVICES] == images
 
 
-def test_a_runner_uses_its_cache_and_a_laptop_builds_without_it(lab):
-    ada = _start(lab)
+def test_a_runner_uses_its_cache_and_a_laptop_builds_without_it(any_lab):
+    ada = _start(any_lab)
     runner = ada.clone("runner")
     runner.variables["AZURE_SWARM_BUILD_CACHE"] = "gha"
 

@@ -63,8 +63,8 @@ def team(fast_lab, monkeypatch):
     return Team(fast_lab, monkeypatch)
 
 
-def test_a_failover_needs_consent_to_force_and_outlasts_pulumi_up(lab, monkeypatch):
-    team = Team(lab, monkeypatch)
+def test_a_failover_needs_consent_to_force_and_outlasts_pulumi_up(any_lab, monkeypatch):
+    team = Team(any_lab, monkeypatch)
     team.hosts.lose_zone("manager-0")
 
     refused = team.bob.run("recover --yes")

@@ -90,11 +90,6 @@ def miss_start_of_updates(lab):
     lab.enter_context(mock.patch.object(convergence, "poll_service", poll_slowly))
 
 
-@pytest.fixture(params=["fast_lab", pytest.param("lab", marks=pytest.mark.long)])
-def any_lab(request):
-    return request.getfixturevalue(request.param)
-
-
 def test_a_failure_elsewhere_moves_the_port_and_removes_no_protection(any_lab):
     ada = start(any_lab, private="/a")
     seen = watch_starts(any_lab)

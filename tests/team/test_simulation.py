@@ -2,7 +2,6 @@
 
 import pytest
 
-from tests import variations
 from tests.team.simulation import application, scenarios
 from tests.team.simulation.team import Event
 
@@ -35,7 +34,8 @@ _STORIES = {
 }
 
 
-@pytest.mark.parametrize("seed", variations.first([_SEED_WITH_EVERY_COMMAND, 1, 2]))
+@pytest.mark.long
+@pytest.mark.parametrize("seed", [_SEED_WITH_EVERY_COMMAND, 1, 2])
 def test_every_machine_deploys_the_same_and_no_bad_release_stays(seed):
     outcome = scenarios.play(scenarios.generate(seed))
 
