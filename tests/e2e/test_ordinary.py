@@ -496,7 +496,6 @@ def promoted(plain, hook):
     (env.folder / "Pulumi.test.yaml").write_text("config: {}")
     write_settings(
         env,
-        defaultsVersion="2",
         addressSpace="10.147.0.0/16",
         workers="0",
         applications=[CHORES],

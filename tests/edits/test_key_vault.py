@@ -21,6 +21,7 @@ def test_a_vault_of_a_release_stays_and_goes_on_with_the_new_version(tmp_path):
 
     with project.Project(program, "private").open() as stack:
         stack.restore(recorded)
+        stack.consent()
         update = stack.up()
         resources = state.list_resources(stack.export())
         refreshed = stack.refresh("--target", "**:keyvault:**")

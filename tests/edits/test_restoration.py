@@ -19,7 +19,7 @@ def _write_release(file, image, environment):
         "deploy": {"update_config": {"order": "start-first"}},
     }
     file.with_name("key").write_text(f"key of {image}")
-    # With defaultsVersion 2, a deployment refuses a secret's file that git does not track.
+    # A deployment refuses a secret's file that git does not track.
     subprocess.run(["git", "init", "--quiet"], cwd=file.parent, check=True)
     subprocess.run(["git", "add", "key"], cwd=file.parent, check=True)
     document = {
@@ -38,7 +38,7 @@ def _list_contents(project):
 @pytest.mark.long
 def test_plain_pulumi_restores_retries_and_cleans_up_after_a_revert(tmp_path):
     file = tmp_path / "compose.yaml"
-    settings = {"workers": "0", "applications": [f"app={file}"], "defaultsVersion": "2"}
+    settings = {"workers": "0", "applications": [f"app={file}"]}
     with SmallStack(tmp_path).open() as stack:
         project = stack.project
         stack.configure(**settings)

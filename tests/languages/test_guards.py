@@ -148,12 +148,12 @@ def test_advice_names_the_inputs_of_a_program_in_yaml(program):
     program.write_environment()
     # Pulumi's progress lines would repeat each message.
     before = program.stack._run("preview").stdout.partition("Diagnostics:")[2]
-    advice = re.findall(r"(?:DANGER|For safer).* input (\w+) to (.*) in your", before)
+    advice = re.findall(r"DANGER.* input (\w+) to (.*) in your", before)
 
     program.write_environment(**{key: json.loads(value) for key, value in advice})
     after = program.stack._run("preview").stdout
 
-    assert sorted(advice) == [("defaultsVersion", "3"), ("publicPorts", '["80"]')]
+    assert advice == [("publicPorts", '["80"]')]
     assert "publicPorts keeps TCP port 6379 of web_db closed" in after
     assert "in your program" not in after
 

@@ -32,7 +32,6 @@ class Clone:
         (self.project / "Pulumi.yaml").write_text(
             "name: notes\nruntime: python\nconfig:\n"
             "  applications: {default: [notes=compose.yaml]}\n"
-            "  defaultsVersion: {default: 2}\n"
         )
         self.file = self.project / "Pulumi.prod.yaml"
         self.file.write_text(SETTINGS)

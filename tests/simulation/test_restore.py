@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from azure_swarm import defaults, operate
+from azure_swarm import operate
 from azure_swarm.cli.commands import restore
 from azure_swarm.engine_api import rollout_status
 from azure_swarm.operate import stacks
@@ -81,22 +81,7 @@ def test_a_restore_waits_until_no_other_container_has_the_volume(story):
     assert story.volumes.read("shop_db")[0] == _ROWS[_MONDAY]
 
 
-def test_the_snapshot_of_an_up_is_not_taken_for_the_last_backup(
-    story, capsys, monkeypatch
-):
-    monkeypatch.setattr(stacks.Stack, "defaults", defaults.Defaults(1))
-
-    assert virtual_time.run(story.restore("")) == 0
-
-    assert story.volumes.read("shop_db")[0] == _ROWS[_BEFORE_UP]
-    assert f"--from {_TUESDAY} is the newest backup" in "".join(capsys.readouterr())
-
-
-def test_new_defaults_restore_the_snapshot_of_an_up_only_by_name(
-    story, capsys, monkeypatch
-):
-    monkeypatch.setattr(stacks.Stack, "defaults", defaults.Defaults(2))
-
+def test_the_snapshot_of_an_up_is_restored_only_by_name(story, capsys):
     assert virtual_time.run(story.restore("")) == 0
     assert story.volumes.read("shop_db")[0] == _ROWS[_TUESDAY]
 
@@ -105,8 +90,7 @@ def test_new_defaults_restore_the_snapshot_of_an_up_only_by_name(
     assert story.volumes.read("shop_db")[0] == _ROWS[_BEFORE_UP]
 
 
-def test_new_defaults_need_a_name_if_only_updates_took_snapshots(story, monkeypatch):
-    monkeypatch.setattr(stacks.Stack, "defaults", defaults.Defaults(2))
+def test_a_restore_needs_a_name_if_only_updates_took_snapshots(story, monkeypatch):
     monkeypatch.setattr(snapshots.Snapshot, "is_of_update", True)
 
     with story.keeping(), pytest.raises(operate.ToolError, match=_BEFORE_UP):

@@ -27,6 +27,7 @@ _GENERATION = re.compile(r"-[0-9a-f]{6}(?![0-9a-f])")
 # What the engine writes for a value that a preview does not know, and the mark of a secret.
 _UNKNOWN = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _SECRET = "4dabf18193072939515e22adb298388d"
+_OTHER_TASKS = "gets other tasks"
 
 Resource = Mapping[str, Any]
 Step = Mapping[str, Any]
@@ -53,7 +54,7 @@ def compare_tasks(
     """Yield the services whose running tasks are others after an update."""
     for service, tasks in before.items():
         if after.get(service) != tasks:
-            yield f"swarm:index:Service {service}", "gets other tasks"
+            yield f"swarm:index:Service {service}", _OTHER_TASKS
 
 
 def compare_outputs(
@@ -75,7 +76,7 @@ def _describe(
         return "is created again, since a refresh has not found it"
     if "update" in steps and resource["type"] in _RESTARTS:
         paths = steps["update"]["detailedDiff"] or steps["update"]["diffs"]
-        changes = [path for path in paths if _RESTARTS[resource["type"]].match(path)]
+        changes = sorted(filter(_RESTARTS[resource["type"]].match, paths))
         return f"restarts{_explain(changes)}" if changes else ""
     # A preview that fails shows new resources, but no deletion.
     if successor is not None and steps.keys() <= {"delete"}:
@@ -134,16 +135,24 @@ def drop_stated(environment: str, losses: Iterable[Loss]) -> list[str]:
     """Return sentences about the losses for which `reasons.yaml` states no reason."""
     reasons = yaml.safe_load(REASONS.read_text()) or []
     stated = [
-        reason["resource"]
+        reason
         for reason in reasons
         for pattern in reason["environment"].split()
         if fnmatch.fnmatch(environment, pattern)
     ]
     unexplained = []
     for name, fate in losses:
-        if not any(fnmatch.fnmatchcase(name, pattern) for pattern in stated):
+        if not any(_allows(reason, name, fate) for reason in stated):
             unexplained.append(f"{name} {fate}.")
     return unexplained
+
+
+def _allows(reason: Mapping[str, Any], name: str, fate: str) -> bool:
+    is_named = fnmatch.fnmatchcase(name, reason["resource"])
+    if "restarts_for" not in reason:
+        return is_named
+    paths = [f"spec.TaskTemplate.{path}" for path in sorted(reason["restarts_for"])]
+    return is_named and fate in (f"restarts{_explain(paths)}", _OTHER_TASKS)
 
 
 def explain(environment: str, sentences: Sequence[str]) -> str:

@@ -9,6 +9,7 @@ import dataclasses
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 from collections.abc import Iterator, Mapping, Sequence
@@ -25,6 +26,7 @@ from tests.upgrade import releases, swarm_file, world
 ROOT = pathlib.Path(__file__).parents[2]
 # What belongs to an environment, and not to the program.
 _ITS_OWN = ("Pulumi.*.yaml", "examples", ".git", ".sandbox", ".dockerfiles")
+_CLUSTER_INPUTS = r'(Cluster\(\s*"\w+",\s*\{)(\s*"defaults_version": \d,)?'
 
 
 class Project:
@@ -40,6 +42,7 @@ class Project:
         self._stack = stack
         self._own = variables or {}
         self._settings = folder / f"Pulumi.{stack}.yaml"
+        self._program = folder / "__main__.py"
         sandbox = folder.parent / "sandbox"
         certificates.trust_only_sandbox(sandbox)
         (folder.parent / "state").mkdir()
@@ -74,6 +77,25 @@ class Project:
         state = copy.deepcopy(environment.state)
         state["deployment"]["secrets_providers"] = own["secrets_providers"]
         self._run("stack", "import", data=json.dumps(state))
+
+    def consent(self) -> None:
+        """Agree to today's defaults, in the settings or in an example's own program."""
+        if self._program.is_symlink():
+            self._run("config", "set", "defaultsVersion", "3")
+        else:
+            self._edit_program(_CLUSTER_INPUTS, r'\1"defaults_version": 3,')
+
+    def remove_consent(self) -> None:
+        """Remove the version of the defaults from the settings or from the program."""
+        if self._program.is_symlink():
+            self._run("config", "rm", "defaultsVersion")
+        else:
+            self._edit_program('"defaults_version": 3,', "")
+
+    def _edit_program(self, pattern: str, replacement: str) -> None:
+        text, count = re.subn(pattern, replacement, self._program.read_text())
+        assert count == 1
+        self._program.write_text(text)
 
     def add_source(self, release: str) -> None:
         """Add the state of the stack whose images this one runs, if there is one."""

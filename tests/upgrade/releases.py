@@ -16,6 +16,11 @@ IN_CI = (LATEST,)
 """Most tests of the other releases have the mark `long`."""
 BY_FORMAT = ("6c9ab74", "f74b921", "3997c0c", LATEST)
 """The last release of each stored format. CI updates a stack of each."""
+_WITH_OLDER_DEFAULTS = (
+    *("6c9ab74/", "f74b921/", "3997c0c/", "b2562df/", "edb76f0/"),
+    *("b4495a7/bastion", "b4495a7/private", "b4495a7/uat"),
+    *("b4495a7/prod-from-6c9ab74", "b4495a7/team-defaults-2"),
+)
 # No scanner shall take the keys, which were made for the tests alone, for somebody's.
 _MARKS = (("PRIVATE KEY-----", "THROW-AWAY KEY-----"),)
 
@@ -95,6 +100,11 @@ def split_name(name: str) -> tuple[str, str]:
     release, _, file = name.partition("/")
     stack, _, first = file.partition("-from-")
     return first or release, stack
+
+
+def has_older_defaults(name: str) -> bool:
+    """True if an environment or a history was deployed with version 1 or 2 of the defaults."""
+    return name.startswith(_WITH_OLDER_DEFAULTS)
 
 
 def read(name: str) -> Environment:

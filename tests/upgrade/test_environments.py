@@ -1,5 +1,7 @@
 """What a release has deployed goes on: today's program takes nothing away, and restarts nothing.
 
+An environment with older defaults needs the consent first. reasons.yaml lists its restarts.
+
 To test one environment: `.venv/bin/python -m pytest tests/upgrade -k prod`.
 """
 
@@ -11,9 +13,9 @@ MACHINE = "azure-native:compute:VirtualMachine"
 LATEST = releases.LATEST
 
 
-def list_environments(stacks=(), *, in_ci):
+def list_environments(stacks=(), *, in_ci, select=None):
     """List the environments with these stacks, by default all. All but `in_ci` are long."""
-    names = releases.list_environments()
+    names = list(filter(select, releases.list_environments()))
     assert set(in_ci) <= set(names)
     return [
         pytest.param(name, marks=() if name in in_ci else pytest.mark.long)
@@ -38,6 +40,15 @@ UPDATED = list_environments(
 REFRESHED = list_environments(("dev", "private"), in_ci=[f"{LATEST}/dev"])
 # Other tests create environments with the repository's own settings.
 CREATED = list_environments(("bastion", "private", "uat"), in_ci=[f"{LATEST}/uat"])
+WITH_OLDER_DEFAULTS = list_environments(
+    select=releases.has_older_defaults,
+    in_ci=["6c9ab74/existing-hosts", "b4495a7/prod-from-6c9ab74"],
+)
+WITH_VERSION_3 = list_environments(
+    select=lambda name: name.startswith("b4495a7/")
+    and not releases.has_older_defaults(name),
+    in_ci=["b4495a7/smallest"],
+)
 
 
 @pytest.fixture
@@ -54,9 +65,11 @@ def empty(environment, tmp_path):
 
 
 @pytest.fixture
-def deployed(recorded, empty):
-    """Today's program in an environment that a release has deployed."""
+def deployed(environment, recorded, empty):
+    """Today's program in an environment that a release has deployed, with any needed consent."""
     empty.restore(recorded)
+    if releases.has_older_defaults(environment):
+        empty.consent()
     return empty
 
 
@@ -109,6 +122,32 @@ def test_an_update_keeps_data_hosts_and_tasks(environment, recorded, deployed):
     refuse(environment, losses.compare_outputs(recorded.outputs, upgraded.outputs))
     again = deployed.preview()
     assert (again.error, again.changes) == ("", [])
+
+
+@pytest.mark.parametrize("environment", WITH_OLDER_DEFAULTS)
+def test_an_update_without_the_consent_changes_nothing(recorded, empty):
+    empty.restore(recorded)
+    before = empty.save()
+
+    update = empty.up()
+
+    after = empty.save()
+    assert "To agree, " in update.error
+    assert update.changes == []
+    assert (after.azure, after.swarm) == (before.azure, before.swarm)
+    assert after.resources == before.resources
+
+
+@pytest.mark.parametrize("environment", WITH_VERSION_3)
+def test_version_3_restarts_nothing_without_the_setting(recorded, deployed):
+    tasks = deployed.list_tasks()
+    deployed.remove_consent()
+
+    update = deployed.up()
+
+    assert not update.error, update.error
+    assert list(losses.list_losses(update.steps, recorded.resources)) == []
+    assert deployed.list_tasks() == tasks
 
 
 @pytest.mark.parametrize("environment", REFRESHED)

@@ -30,6 +30,7 @@ def dev(program):
     (program / "Pulumi.dev.yaml").write_text(recorded.settings)
     with project.Project(program, "dev").open() as opened:
         opened.restore(recorded)
+        opened.consent()
         yield opened
 
 

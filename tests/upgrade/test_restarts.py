@@ -55,6 +55,7 @@ def test_the_preview_names_each_restart(tmp_path, capfd, environment, files, exp
         for name, text in files.items():
             (tmp_path / "program" / name).write_text(text)
         stack.restore(releases.read(environment))
+        stack.consent()
         tasks = stack.list_tasks()
 
         preview = stack.preview()

@@ -3,9 +3,11 @@
 `team.py` describes the recorded history.
 """
 
+import copy
 import re
 
 import pytest
+import yaml
 
 from azure_swarm.engine_api import Service, Task
 from tests.team import notes
@@ -37,9 +39,24 @@ def lab(tmp_path):
 
 
 @pytest.fixture(params=list_cases(f"{releases.LATEST}/team"))
-def bob(request, lab):
+def history(request):
+    return request.param
+
+
+@pytest.fixture
+def unedited(history, lab):
     """A new clone at v4, which runs today's program."""
-    return team.restore(request.param, lab)
+    return team.restore(history, lab)
+
+
+@pytest.fixture
+def bob(history, unedited):
+    """That clone with the consent, if its history has older defaults."""
+    if releases.has_older_defaults(history):
+        for stack in team.STACKS:
+            unedited.set(stack, defaultsVersion=3)
+        unedited.commit()
+    return unedited
 
 
 def list_tasks(lab, stack):
@@ -90,16 +107,21 @@ def keeps_rows(lab, stack, rows):
     [("test", "v3", [4, "3 runs", 2, 1]), ("prod", "v2", ["2 runs", 1])],
     ids=["rolled back", "promoted"],
 )
-def test_plain_pulumi_restarts_nothing_and_keeps_the_history(
-    lab, bob, stack, version, numbers
+def test_plain_pulumi_restarts_only_for_older_defaults_and_keeps_the_history(
+    lab, history, bob, stack, version, numbers
 ):
+    expected = set(VOLUMES) if releases.has_older_defaults(history) else set()
+    # Only since 0.4.0 has `web` a health check, which the rollback in test has restored.
+    if expected and stack == "prod" and not history.startswith("b2562df/"):
+        expected.add("notes_web")
     tasks = list_tasks(lab, stack)
     nodes = list_nodes(lab, stack)
     rows = read_rows(lab, stack)
 
     assert bob.pulumi(f"up -s {stack} --yes --skip-preview").code == 0
 
-    assert list_tasks(lab, stack) == tasks
+    assert list_tasks(lab, stack).keys() == tasks.keys()
+    assert set(list_restarted(lab, stack, tasks)) == expected
     assert list_nodes(lab, stack) == nodes
     assert keeps_rows(lab, stack, rows)
     assert lab.running(stack)["web"] == version
@@ -124,23 +146,54 @@ def test_the_next_release_reaches_prod_with_its_data_and_can_be_rolled_back(lab,
     assert lab.running("prod")["web"] == "v1"
 
 
-@pytest.mark.parametrize("bob", WITH_VERSION_2, indirect=True)
-def test_version_3_previews_its_restarts_and_keeps_the_promotion(lab, bob):
+@pytest.mark.parametrize("history", ["b4495a7/team"])
+@pytest.mark.parametrize(
+    "stack", ["test", pytest.param("prod", marks=pytest.mark.long)]
+)
+def test_a_project_of_init_restarts_nothing_without_the_setting(lab, bob, stack):
+    tasks = list_tasks(lab, stack)
+    running = lab.running(stack)
+    project = yaml.safe_load((bob.folder / "deploy/Pulumi.yaml").read_text())
+    del project["config"]["defaultsVersion"]
+    bob.write("deploy/Pulumi.yaml", yaml.safe_dump(project))
+    bob.commit()
+
+    bob.must(f"up -s {stack} --yes")
+
+    assert list_tasks(lab, stack) == tasks
+    assert lab.running(stack) == running
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("history", ["b2562df/team", *WITH_VERSION_2])
+@pytest.mark.parametrize("stack", team.STACKS)
+def test_an_update_without_the_consent_changes_nothing(lab, unedited, stack):
+    tasks = list_tasks(lab, stack)
+    specs = copy.deepcopy(lab.specs(stack))
+
+    result = unedited.run(f"up -s {stack} --yes")
+
+    assert result.code != 0
+    assert "defaultsVersion must be 3" in " ".join(result.text.split())
+    assert (list_tasks(lab, stack), lab.specs(stack)) == (tasks, specs)
+
+
+@pytest.mark.parametrize("history", WITH_VERSION_2)
+def test_the_upgrade_previews_its_restarts_and_keeps_the_promotion(lab, bob):
     tasks = list_tasks(lab, "prod")
     hostnames = {name: read_default_hostname(lab, "prod", name) for name in VOLUMES}
     nodes = list_nodes(lab, "prod")
     rows = read_rows(lab, "prod")
-    bob.set("prod", defaultsVersion=3)
 
     result = bob.must("up -s prod", answer="yes")
 
     preview = " ".join(result.asked[0].split())
     restarted = [*VOLUMES, "notes_web"]
     assert re.findall(r"(?:Restart|Run) service (\w+)", preview) == restarted
-    assert re.search("With defaultsVersion 3, .* these services: notes_web[.]", preview)
+    assert "Restart service notes_web: health check" in preview
     assert sorted(list_restarted(lab, "prod", tasks)) == restarted
     for name, hostname in hostnames.items():
-        assert f"service '{name}' keeps its current hostname {hostname}" in preview
+        assert f"Service '{name}' keeps its current hostname {hostname}" in preview
         assert f"{name}: Its only task stops" in preview
         assert Service(lab.specs("prod")[name]).container["Hostname"] == hostname
     web = read_web(lab, "prod")
@@ -152,19 +205,18 @@ def test_version_3_previews_its_restarts_and_keeps_the_promotion(lab, bob):
     assert "No changes" in bob.must("preview -s prod").text
 
 
-@pytest.mark.parametrize("bob", WITH_VERSION_2, indirect=True)
-def test_version_3_keeps_a_rollback_and_its_health_check_until_the_fix(lab, bob):
+@pytest.mark.parametrize("history", WITH_VERSION_2)
+def test_the_upgrade_keeps_a_rollback_and_its_health_check_until_the_fix(lab, bob):
     tasks = list_tasks(lab, "test")
     nodes = list_nodes(lab, "test")
     rows = read_rows(lab, "test")
-    bob.set("test", defaultsVersion=3)
 
     result = bob.must("up -s test --yes")
 
     assert sorted(list_restarted(lab, "test", tasks)) == list(VOLUMES)
     assert list_nodes(lab, "test") == nodes
     assert keeps_rows(lab, "test", rows)
-    assert "restarts these services" not in " ".join(result.text.split())
+    assert "Restart service notes_web" not in " ".join(result.text.split())
     assert {"web": "v3", "worker": "v3"}.items() <= lab.running("test").items()
     assert read_web(lab, "test").health_check["Interval"] == 20 * SECOND
     assert "notes_web is rolled back to release 3" in bob.must("releases -s test").text

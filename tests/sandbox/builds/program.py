@@ -5,7 +5,7 @@ import pathlib
 
 import pulumi
 
-from azure_swarm import compose, defaults
+from azure_swarm import compose
 from azure_swarm.components.registry import existing_registry
 from azure_swarm.components.swarm.releases import build_sources
 
@@ -19,7 +19,7 @@ model = compose.convert(project)
 # In a deployment, the swarm's provider reads from the registry that a base has no ONBUILD.
 model.image_volumes.has_triggers[os.environ["BASE"]] = False
 for service in model.builds:
-    sources = build_sources.BuildSources(model, service, defaults.Defaults(3))
+    sources = build_sources.BuildSources(model, service)
     args = sources.make_args(registry, f"test/{service}")
     if platform := os.environ.get("HOST_PLATFORM"):
         args["platform"] = platform

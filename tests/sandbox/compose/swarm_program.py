@@ -24,7 +24,10 @@ access = ssh.SshAccess[pulumi.Input[str]](
 host = swarm_cluster.ExistingHost(
     host_name="manager-0", private_ip=os.environ["JUMP_ADDRESS"], access=access
 )
-cluster = swarm_cluster.SwarmCluster("swarm", {"managers": [host]})
+cluster = swarm_cluster.SwarmCluster(
+    "swarm",
+    {"managers": [host], "resolve_image": os.environ.get("RESOLVE_IMAGE", "auto")},
+)
 model = compose_stack.read_compose_files(application, [str(file)]).model
 shop = compose_stack.ComposeStack(application, {"cluster": cluster, "model": model})
 blog = file.with_name("blog.yaml")

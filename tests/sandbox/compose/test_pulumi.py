@@ -364,6 +364,7 @@ def test_a_preview_shows_what_adoption_would_change(engine, project):
 
 def test_all_tasks_run_the_digest_that_the_tag_meant_at_the_last_up(engine, project):
     engine.serve_registry()
+    project.environment["RESOLVE_IMAGE"] = "always"
     project.write("compose.yaml", _PINNED)
     project.up()
     first = _list_images(engine)
