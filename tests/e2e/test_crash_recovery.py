@@ -23,8 +23,9 @@ _APPLICATION = "notes=notes/compose.yaml"
 _SETTINGS = {
     "workers": 0,
     "addressSpace": "10.183.0.0/16",
-    "defaultsVersion": 2,
 }
+# Only a service with this label keeps its short start period.
+_NO_DATABASE = 'labels: {azure-swarm.database: "false"}'
 _COMPOSE = f"""
 services:
   db:
@@ -38,6 +39,7 @@ services:
       retries: 2
       start_period: 30s
     deploy:
+      {_NO_DATABASE}
       resources:
         limits: {{cpus: "0.1"}}
 volumes:
@@ -96,7 +98,7 @@ def _count_stopped(env):
     return sum(state.startswith("Complete") for state in states)
 
 
-def test_version_2_repeats_the_recovery_and_doctor_names_the_start_period(env):
+def test_a_short_start_period_repeats_the_recovery(env):
     _crash_after_import(env)
 
     waiting.wait_for(lambda: _count_stopped(env) >= 2, 180, "swarm stops two tasks")
@@ -106,17 +108,14 @@ def test_version_2_repeats_the_recovery_and_doctor_names_the_start_period(env):
     assert len(starts) >= 2
     assert len(set(starts)) == 1
     assert "redo done" not in log
-    assert "'start_period: 10m'" in " ".join(env.run("doctor", check=False).split())
 
 
-def test_version_3_finishes_the_recovery_and_says_what_it_waits_for(env):
-    env.configure(defaultsVersion=3)
+def test_a_database_finishes_the_recovery_and_says_what_it_waits_for(env):
+    hostname = env.read_template("notes_db")["ContainerSpec"]["Hostname"]
+    env.edit("notes/compose.yaml", lambda text: text.replace(_NO_DATABASE, ""))
 
     output = " ".join(env.run("up").split())
 
     assert "waiting up to 10 min for its health check: 127.0.0.1:5432 - " in output
     assert _query(env, "SELECT count(*) FROM t") == str(_ROWS)
-    kept = re.search(r"keeps its current hostname ([0-9a-f]{12})", output)[1]
-    assert _on_host(env, "exec", _find_container(env), "hostname") == kept
-    # It is Docker's default for an earlier container.
-    assert _on_host(env, "inspect", "--format={{.Config.Hostname}}", kept) == kept
+    assert _on_host(env, "exec", _find_container(env), "hostname") == hostname
