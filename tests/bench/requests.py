@@ -88,13 +88,14 @@ def measure_disk(scene: Scene) -> list[Result]:
 
 
 def _add_twin(env: environment.Environment, port: int, variables: list[str]) -> None:
-    """Run the proxy as it is without `accessLogs` on another port of the host."""
+    """Run the proxy as it is with `accessLogs: false` on another port of the host."""
 
     def run(script: str) -> str:
         return with_requests.run_on_host(env, script)
 
     name = f"twin-{port}"
-    file = built_in._make_traefik_file(built_in.SiteOptions(sites=True))
+    options = built_in.SiteOptions(sites=True, access_logs=False)
+    file = built_in._make_traefik_file(options)
     config_id = run(f"printf %s {shlex.quote(file)} | docker config create {name} -")
     (deployed,) = json.loads(run("docker service inspect sites_proxy"))
     spec = {**deployed["Spec"], "Name": name, "Labels": {}}

@@ -22,7 +22,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 
 from azure_swarm import sites, tls
-from azure_swarm.components.swarm.sites import built_in
+from azure_swarm.components.swarm.sites import built_in, request_log
 from tests import checkout, waiting
 from tests.unit.sites import cases
 
@@ -48,6 +48,13 @@ def build_image(target):
     )
     arguments = {"IN_SANDBOX": "yes"} if target == "proxy" else {}
     return docker(*list_build_arguments(target, **arguments))
+
+
+@functools.cache
+def read_traefik_version():
+    """Return the version in the proxy's image, which decides the options of its request log."""
+    build_image("proxy")
+    return request_log.read_local_version(built_in.SiteOptions.traefik_version)
 
 
 def from_now(days):
@@ -168,7 +175,10 @@ class Sites(contextlib.ExitStack):
         """Choose what the next containers get. The labels are those of `cases`."""
         labels = {"services.shop.loadbalancer.server.port": self.port, **labels}
         chosen = built_in.SiteOptions(
-            sites=True, acme_directory=acme_directory, **options
+            sites=True,
+            acme_directory=acme_directory,
+            traefik_version=read_traefik_version(),
+            **options,
         )
         projects = cases.load({"labels": labels}, self.folder)
         self.routes = built_in.make_routes(projects, chosen)

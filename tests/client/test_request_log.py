@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from azure_swarm import sites
-from azure_swarm.components.swarm.sites import built_in, request_log
+from azure_swarm.components.swarm.sites import request_log
 from tests import waiting
 from tests.client import declared_sites
 from tests.client.declared_sites import SECONDS, docker
@@ -26,15 +26,14 @@ LABELS = {
 
 @pytest.fixture(scope="module")
 def version():
-    declared_sites.build_image("proxy")
-    return request_log.read_local_version(built_in.SiteOptions.traefik_version)
+    return declared_sites.read_traefik_version()
 
 
 @pytest.fixture(scope="module")
-def proxy(tmp_path_factory, version):
+def proxy(tmp_path_factory):
     """A proxy that has served one request, and failed another that is full of secrets."""
     with declared_sites.Sites(tmp_path_factory.mktemp("sites")) as running:
-        running.declare(LABELS, access_logs=True, traefik_version=version)
+        running.declare(LABELS)
         running.store(SHOP)
         running.start_caddy()
         started = running.start_proxy()

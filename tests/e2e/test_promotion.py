@@ -11,7 +11,14 @@ from tests.e2e import environment
 
 pytestmark = pytest.mark.long
 
-COMPOSE = "services: {web: {build: ., init: true, command: [sleep, infinity]}}\n"
+COMPOSE = """
+services:
+  web:
+    build: .
+    init: true
+    command: [sleep, infinity]
+    deploy: {update_config: {monitor: 5s}}
+"""
 DOCKERFILE = "FROM debian:trixie-slim\nCOPY version /version\n"
 STACKS = {"dev": "10.71.0.0/16", "test": "10.72.0.0/16", "prod": "10.73.0.0/16"}
 
