@@ -5,6 +5,8 @@
 # - environment: 6c9ab74/*
 #   resource: azure-native:compute:VirtualMachine registry-*
 #   reason: The registry's host gets an engine that mends a hole.
+#
+# With `restarts_for`, an entry allows only a restart that changes exactly these paths of a service's task template.
 - environment: 6c9ab74/*
   resource: swarm:index:Service shop_store
   reason: Its volume moves to a disk that outlives the host.
@@ -20,3 +22,30 @@
 - environment: *old-monitoring
   resource: output stacks.monitoring.*
   reason: These outputs are the digests of the rebuilt monitoring images.
+- environment: &older-defaults >-
+    6c9ab74/* f74b921/* 3997c0c/* b2562df/* edb76f0/*
+    b4495a7/bastion b4495a7/private b4495a7/uat b4495a7/prod-from-6c9ab74
+  resource: swarm:index:Service shop_store
+  restarts_for: [ContainerSpec.Hostname]
+  reason: A single task with a volume keeps its hostname.
+- environment: *older-defaults
+  resource: swarm:index:Service shop_api
+  restarts_for: &probes [ContainerSpec.Healthcheck.StartInterval, ContainerSpec.Healthcheck.StartPeriod]
+  reason: A starting web task is probed every second.
+- environment: *older-defaults
+  resource: swarm:index:Service shop_web
+  restarts_for: *probes
+  reason: A starting web task is probed every second.
+- environment: *older-defaults
+  resource: swarm:index:Service monitoring_prometheus
+  restarts_for: [ContainerSpec.Configs]
+  reason: The alert DataDiskFull advises `doctor`.
+- environment: *older-defaults
+  resource: docker:index/* shop_*
+  reason: &hashes An image's hash has only the files that its Dockerfile reads. Its services keep the image that they run.
+- environment: *older-defaults
+  resource: docker:index/* status_page-*
+  reason: *hashes
+- environment: *older-defaults
+  resource: swarm:index:HostText *-required-paths
+  reason: A task that does not have its service's readiness path still receives traffic.

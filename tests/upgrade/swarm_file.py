@@ -3,13 +3,15 @@ changes of the doubles.
 """
 
 import base64
+import json
+import re
 from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm.engine_api import disk
 from tests.doubles import memory_swarm
 
-# Ids of new objects begin here, and no recorded one gets so far.
+# Ids of new objects begin here, or after those of a recording that was itself upgraded.
 _FIRST_ID = 10_000
 _KINDS = ("networks", "configs", "secrets", "services")
 
@@ -49,7 +51,8 @@ def dump(machines: memory_swarm.Machines) -> dict[str, Any]:
 
 async def load(machines: memory_swarm.Machines, data: Mapping[str, Any]) -> None:
     """Put hosts and their swarm into `machines`, in the time of their loop."""
-    machines._last_id = _FIRST_ID - 1
+    used = re.findall(r'"I[Dd]": "[a-z]+-(\d+)"', json.dumps(data))
+    machines._last_id = max([_FIRST_ID - 1, *map(int, used)])
     for name, host in data["hosts"].items():
         machine = machines.boot(name)
         machine.address = host["Address"]

@@ -86,6 +86,23 @@ def test_other_updates_and_new_resources_are_harmless():
     assert list(losses.list_losses(steps, [service])) == []
 
 
+def test_a_reason_for_a_restart_allows_no_other_change(tmp_path, monkeypatch):
+    monkeypatch.setattr(losses, "REASONS", tmp_path / "reasons.yaml")
+    losses.REASONS.write_text(
+        "[{environment: 1234567/*, resource: '*_web', restarts_for: [Networks]}]"
+    )
+    allowed = "restarts, since spec.TaskTemplate.Networks changed"
+    others = [
+        "restarts, since spec.TaskTemplate.Networks, spec.TaskTemplate.Resources changed",
+        "is deleted",
+    ]
+    lost = [("shop_web", fate) for fate in (allowed, "gets other tasks", *others)]
+
+    assert losses.drop_stated("1234567/dev", lost) == [
+        f"shop_web {fate}." for fate in others
+    ]
+
+
 def test_a_stated_reason_allows_a_loss(tmp_path, monkeypatch):
     monkeypatch.setattr(losses, "REASONS", tmp_path / "reasons.yaml")
     losses.REASONS.write_text(
