@@ -56,8 +56,11 @@ def list_cases(files):
     return [path for path in files if re.fullmatch(pattern, path)]
 
 
-def deploy(files, cases):
-    """Return for each case why it is `refused`, or its `resources` and `warnings`."""
+def deploy(files, cases, **options):
+    """Return for each case why it is `refused`, or its `resources` and `warnings`.
+
+    `read_compose_files` gets the `options`.
+    """
     names = {
         case: f"s{hashlib.sha256(case.encode()).hexdigest()[:6]}" for case in cases
     }
@@ -79,7 +82,7 @@ def deploy(files, cases):
         }
         for case, name in names.items():
             try:
-                model = _read(name, pathlib.Path(folder, case), files[case])
+                model = _read(name, pathlib.Path(folder, case), files[case], options)
                 compose_stack.ComposeStack(name, {**args, "model": model})
             except pulumi.RunError as error:
                 refusals[name] = str(error).replace(f"{folder}/", "")
@@ -111,7 +114,7 @@ def _write(folder, files):
         file.chmod(0o664 if file.stem == "umask-002" else 0o644)
 
 
-def _read(name, file, text):
+def _read(name, file, text, options):
     """Read a file as its comments say; see tests/unit/compose/case_files.py."""
 
     def list_words(directive):
@@ -126,6 +129,7 @@ def _read(name, file, text):
         {"HOME": "/home/somebody", **variables},
         allow_outside=True,
         engine=engine,
+        **options,
     )
     return read.model
 

@@ -186,4 +186,56 @@ cases:
 
 # The intended differences from the latest release, as test_readings.py prints them, each with its reason.
 # Each one needs its upgrade step in CHANGELOG.md.
-differences: {}
+# The record has version 1 of the defaults, so these include the changes of version 3.
+differences:
+  service/container-name.yaml Service a TaskTemplate.Networks[id-of-s1a33cf_default].Aliases[web]: A container_name resolves.
+  interpolation/in-top-level.yaml Service a TaskTemplate.ContainerSpec.Hostname: &hostname A single task with a volume keeps its hostname.
+  own/data-in-a-folder-that-is-read/compose.yaml Service reader TaskTemplate.ContainerSpec.Hostname: *hostname
+  own/data-in-a-folder/compose.yaml Service db TaskTemplate.ContainerSpec.Hostname: *hostname
+  own/data-with-start-first/compose.yaml Service db TaskTemplate.ContainerSpec.Hostname: *hostname
+  own/data/compose.yaml Service folder TaskTemplate.ContainerSpec.Hostname: *hostname
+  own/data/compose.yaml Service unnamed TaskTemplate.ContainerSpec.Hostname: *hostname
+  several/top-level.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  several/volumes.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  several/volumes.yaml Service b TaskTemplate.ContainerSpec.Hostname: *hostname
+  spec/empty-entrypoint.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  spec/empty-entrypoint.yaml Service b TaskTemplate.ContainerSpec.Hostname: *hostname
+  spec/empty-entrypoint.yaml Service c TaskTemplate.ContainerSpec.Hostname: *hostname
+  spec/empty-entrypoint.yaml Service d TaskTemplate.ContainerSpec.Hostname: *hostname
+  spec/extends-with-tags.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  spec/extends-with-tags.yaml Service base TaskTemplate.ContainerSpec.Hostname: *hostname
+  spec/extends.yaml Service b TaskTemplate.ContainerSpec.Hostname: *hostname
+  spec/forms-of-compose-config.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  spec/include.yaml Service included TaskTemplate.ContainerSpec.Hostname: *hostname
+  spec/overrides.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  spec/several.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/blog.yaml Service db TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/blog.yaml Service wordpress TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/cloud.yaml Service app TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/cloud.yaml Service cron TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/cloud.yaml Service db TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/databases.yaml Service mysql TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/databases.yaml Service postgres TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/layers.yaml Service db TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/logging.yaml Service elasticsearch TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/many-labels.yaml Service traefik TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/meetings.yaml Service web TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/monitoring.yaml Service prometheus TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/portainer.yaml Service portainer TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/queue.yaml Service kafka TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/swarm-monitoring.yaml Service alertmanager TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/swarm-monitoring.yaml Service grafana TaskTemplate.ContainerSpec.Hostname: *hostname
+  stacks/swarm-monitoring.yaml Service loki TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/cluster.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/declared.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/driver-options-alone.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/driver.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/external.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/long-consistency.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/long-volume.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/name.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/short-anonymous.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/short-named.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/short-propagation.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/short-unknown-options.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  volumes/templates.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname

@@ -50,7 +50,8 @@ def compare(files, deployed):
     """Deploy cases with today's program where their resources run, and list what differs."""
     state = [resource for resources in deployed.values() for resource in resources]
     with mock.patch.object(last_update, "read_resources", return_value=state):
-        results = compose_cases.deploy(files, list(deployed))
+        # The cases were recorded with version 1 of the defaults.
+        results = compose_cases.deploy(files, list(deployed), defaults_version=3)
     return [
         " ".join([case, *difference]).strip()
         for case, before in deployed.items()

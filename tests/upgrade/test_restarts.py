@@ -14,8 +14,9 @@ READ_DIFFERENTLY = compose_cases.OWN["cases"]["page"]
 MONITORING = {
     "monitoring_alertmanager": "command, image",
     "monitoring_exporter": "image",
-    "monitoring_prometheus": "image, labels",
+    "monitoring_prometheus": "config /etc/prometheus/alerts.yml, image, labels",
 }
+HOSTNAME = {"shop_store": "hostname"}
 
 
 def show_summary(preview):
@@ -37,15 +38,22 @@ def show_summary(preview):
         pytest.param(
             "6c9ab74/dev",
             {},
-            {"shop_store": "disk id, mounts, placement"},
+            {"shop_store": "disk id, hostname, mounts, placement"},
             id="a volume moves to the data disk",
             marks=pytest.mark.long,
         ),
         pytest.param(
             "3997c0c/private",
             {},
-            MONITORING,
+            MONITORING | HOSTNAME,
             id="the monitoring has new images",
+            marks=pytest.mark.long,
+        ),
+        pytest.param(
+            "edb76f0/dev",
+            {},
+            {"shop_api": "health check", "shop_web": "health check", **HOSTNAME},
+            id="the defaults were older",
             marks=pytest.mark.long,
         ),
     ],
