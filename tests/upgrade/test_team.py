@@ -103,12 +103,15 @@ def keeps_rows(lab, stack, rows):
 
 
 @pytest.mark.parametrize(
-    ("stack", "version", "numbers"),
-    [("test", "v3", [4, "3 runs", 2, 1]), ("prod", "v2", ["2 runs", 1])],
+    ("stack", "version", "numbers", "after_restarts"),
+    [
+        ("test", "v3", [4, "3 runs", 2, 1], ["5 runs", 4, 3, 2, 1]),
+        ("prod", "v2", ["2 runs", 1], ["3 runs", 2, 1]),
+    ],
     ids=["rolled back", "promoted"],
 )
 def test_plain_pulumi_restarts_only_for_older_defaults_and_keeps_the_history(
-    lab, history, bob, stack, version, numbers
+    lab, history, bob, stack, version, numbers, after_restarts
 ):
     expected = set(VOLUMES) if releases.has_older_defaults(history) else set()
     # Only since 0.4.0 has `web` a health check, which the rollback in test has restored.
@@ -125,7 +128,8 @@ def test_plain_pulumi_restarts_only_for_older_defaults_and_keeps_the_history(
     assert list_nodes(lab, stack) == nodes
     assert keeps_rows(lab, stack, rows)
     assert lab.running(stack)["web"] == version
-    assert notes.list_numbers(bob, stack) == numbers
+    # Changed services are a new release.
+    assert notes.list_numbers(bob, stack) == (after_restarts if expected else numbers)
     assert get_variables(lab, stack) == [f"NAME={stack}", f"TOKEN=of-{stack}"]
 
 
