@@ -5,11 +5,11 @@ third remains.
 """
 
 import json
-import re
 from collections.abc import Mapping
 from typing import Any
 
 from azure_swarm.engine_api import Service
+from azure_swarm.migrations import format_4
 from azure_swarm.releases import storage, versions
 
 CURRENT = 3
@@ -18,7 +18,6 @@ CURRENT = 3
 Resources = Mapping[str, Mapping[str, Any]]
 """The `type` and the `outputs` of each resource of a stack, by URN."""
 
-_LAST_RELEASE = [0, 5, 0]
 _COMPOSE_SERVICE = "azure-swarm:components:ComposeStack$swarm:index:Service::"
 _IN_BASELINE = "defaults version"
 
@@ -41,7 +40,7 @@ def is_first_update(resources: Resources) -> bool:
         if resource["type"] == storage.TYPE
     ]
     releases = [record.get("deployed_with", "") for record in records]
-    return not releases or any(map(_had_setting, releases))
+    return not releases or any(map(format_4.is_before_0_6, releases))
 
 
 def lacks_alias(deployed: Service, wanted: Service, alias: str) -> bool:
@@ -57,13 +56,9 @@ def upgrade_settings(hashes: Mapping[str, str], deployed_with: str) -> dict[str,
     upgraded = dict(hashes)
     if upgraded.get(_IN_BASELINE) == versions.make_hash(str(CURRENT)):
         del upgraded[_IN_BASELINE]
-    elif _had_setting(deployed_with):
+    elif format_4.is_before_0_6(deployed_with):
         upgraded[_IN_BASELINE] = "older"
     return upgraded
-
-
-def _had_setting(release: str) -> bool:
-    return list(map(int, re.findall(r"\d+", release)[:3])) <= _LAST_RELEASE
 
 
 def _list_aliases(service: Service) -> set[str]:
