@@ -4,20 +4,16 @@ The tests share one environment, and run in order. A CPU limit makes a small imp
 """
 
 import os
-import pathlib
 import re
-import shutil
 
 import pytest
 
-from tests import judges, waiting
-from tests.e2e import environment
+from tests import waiting
+from tests.e2e import environment, postgres
 
 pytestmark = pytest.mark.long
 
-_FILES = pathlib.Path(__file__).parents[1] / "installed"
 _NAME = f"azsw-recovery-{os.getpid()}"
-_DATA = "/var/lib/postgresql/data"
 _ROWS = 4_000_000
 _APPLICATION = "notes=notes/compose.yaml"
 _SETTINGS = {
@@ -32,7 +28,7 @@ services:
     build: db
     command: [postgres, -c, max_wal_size=10GB, -c, checkpoint_timeout=1h]
     environment: {{POSTGRES_PASSWORD: unused}}
-    volumes: ["data:{_DATA}"]
+    volumes: ["data:{postgres.DATA}"]
     healthcheck:
       test: [CMD, pg_isready, --host=127.0.0.1, --username=postgres]
       interval: 2s
@@ -49,17 +45,8 @@ volumes:
 
 @pytest.fixture(scope="module")
 def image(tmp_path_factory):
-    context = tmp_path_factory.mktemp("image")
-    prefix = judges.find_program("postgres-17")
-    unused = shutil.ignore_patterns("include", "*.a", "man", "doc")
-    shutil.copytree(prefix, context / "packages", symlinks=True, ignore=unused)
-    shutil.copy(_FILES / "postgres/Dockerfile", context)
-    shutil.copy(_FILES / "gallery/db/entrypoint", context)
-    values = {"PREFIX": prefix, "MAJOR": 17, "DIRECTORY": _DATA, "VOLUME": _DATA}
-    flags = [f"--build-arg={key}={value}" for key, value in values.items()]
-    environment.docker("build", f"--tag={_NAME}", *flags, str(context))
-    yield _NAME
-    environment.docker("rmi", _NAME)
+    with postgres.build_image(_NAME, tmp_path_factory.mktemp("image")) as name:
+        yield name
 
 
 @pytest.fixture(scope="module")

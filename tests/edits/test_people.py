@@ -70,6 +70,8 @@ def test_a_rotation_replaces_the_jump_host_of_an_earlier_release(tmp_path):
     with project.Project(program, "dev").open() as deployed:
         deployed.restore(recorded)
         deployed.consent()
+        # The default would replace the jump host too.
+        deployed._run("config", "set", "unattendedUpgrades", "false")
         assert list_machines(deployed.preview().changes) == []
 
         begin_rotation(deployed)

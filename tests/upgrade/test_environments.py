@@ -148,14 +148,14 @@ def test_an_update_without_the_consent_changes_nothing(recorded, empty):
 
 
 @pytest.mark.parametrize("environment", WITH_VERSION_3)
-def test_version_3_restarts_nothing_without_the_setting(recorded, deployed):
+def test_version_3_restarts_nothing_without_the_setting(environment, recorded, deployed):
     tasks = deployed.list_tasks()
     deployed.remove_consent()
 
     update = deployed.up()
 
     assert not update.error, update.error
-    assert list(losses.list_losses(update.steps, recorded.resources)) == []
+    refuse(environment, losses.list_losses(update.steps, recorded.resources))
     assert deployed.list_tasks() == tasks
 
 
