@@ -6,6 +6,7 @@ Pulumi's real engine deploys it.
 import contextlib
 import json
 import pathlib
+import subprocess
 from collections.abc import Iterator, Mapping
 from typing import Any
 from unittest import mock
@@ -102,6 +103,12 @@ class SmallStack:
             for key, value in {**_SETTINGS, **settings}.items()
         }
         self._settings.write_text(yaml.safe_dump({"config": config}))
+
+
+def track_files(folder: pathlib.Path, *names: str) -> None:
+    """Add files to git, because a deployment to Azure refuses values from untracked files."""
+    subprocess.run(["git", "init", "--quiet"], cwd=folder, check=True)
+    subprocess.run(["git", "add", "--force", *names], cwd=folder, check=True)
 
 
 def _find_way(access: ssh.SshAccess[str]) -> str:

@@ -1,13 +1,12 @@
 """After a restored update, Pulumi's state describes the swarm and keeps its secrets."""
 
 import json
-import subprocess
 
 import pytest
 
 from azure_swarm.engine_api import Service
 from azure_swarm.operate.stack import state
-from tests.edits.small_stack import SmallStack
+from tests.edits.small_stack import SmallStack, track_files
 
 
 def _write_release(file, image, environment):
@@ -19,9 +18,7 @@ def _write_release(file, image, environment):
         "deploy": {"update_config": {"order": "start-first"}},
     }
     file.with_name("key").write_text(f"key of {image}")
-    # A deployment refuses a secret's file that git does not track.
-    subprocess.run(["git", "init", "--quiet"], cwd=file.parent, check=True)
-    subprocess.run(["git", "add", "key"], cwd=file.parent, check=True)
+    track_files(file.parent, "key")
     document = {
         "services": {"web": web},
         "configs": {"page": {"content": f"page of {image}"}},

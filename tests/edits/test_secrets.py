@@ -7,7 +7,7 @@ import re
 import pytest
 
 from azure_swarm.operate.stack import state
-from tests.edits.small_stack import SmallStack
+from tests.edits.small_stack import SmallStack, track_files
 
 _COMPOSE = """
 services:
@@ -140,6 +140,7 @@ def test_markers_reach_the_service_and_nothing_that_is_written(watched, tmp_path
     (app / "compose.yaml").write_text(_COMPOSE)
     (app / "config/db.secret").write_text("MARKER-file")
     write_dotenv(app)
+    track_files(app, ".")
     for path, value in _ENCRYPTED.items():
         watched.set_secret(path, value)
 
@@ -186,6 +187,7 @@ def test_a_value_that_becomes_secret_leaves_the_state_and_restarts_nothing(
     tasks = watched.project.list_tasks()
     file.write_text(text % ("$PASSWORD", "UTC"))
     (tmp_path / "app/.env").write_text("PASSWORD=MARKER")
+    track_files(file.parent, ".")
 
     marked = watched.project.up()
     export = watched.project._run("stack", "export").stdout

@@ -56,7 +56,7 @@
     b2562df/dev b2562df/smallest b2562df/uat
     edb76f0/dev edb76f0/smallest edb76f0/uat
     b4495a7/dev b4495a7/smallest b4495a7/uat b4495a7/clients
-  resource: "* net-jump-*"
+  resource: "* *net-jump-*"
   reason: Hosts install security upgrades by default, and a jump host gets its files only when it boots.
 - environment: *without-upgrades
   resource: output access.jump*

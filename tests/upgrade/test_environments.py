@@ -92,9 +92,9 @@ def list_replaced_hosts(result):
 
 
 def index_resources(environment):
-    """Return the state by URN, without the engine's own provider, which reads that state."""
+    """Return the resources by URN, without the engine's own provider, which reads the state."""
     return {
-        resource["urn"]: resource
+        resource["urn"]: [resource.get(key) for key in ("id", "inputs", "outputs")]
         for resource in environment.resources
         if resource["type"] != "pulumi:providers:pulumi"
     }

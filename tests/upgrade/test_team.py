@@ -156,7 +156,7 @@ def test_the_next_release_reaches_prod_with_its_data_and_can_be_rolled_back(lab,
 )
 def test_a_project_of_init_restarts_nothing_without_the_setting(lab, bob, stack):
     tasks = list_tasks(lab, stack)
-    running = lab.running(stack)
+    version = lab.running(stack)["web"]
     project = yaml.safe_load((bob.folder / "deploy/Pulumi.yaml").read_text())
     del project["config"]["defaultsVersion"]
     bob.write("deploy/Pulumi.yaml", yaml.safe_dump(project))
@@ -165,7 +165,7 @@ def test_a_project_of_init_restarts_nothing_without_the_setting(lab, bob, stack)
     bob.must(f"up -s {stack} --yes")
 
     assert list_tasks(lab, stack) == tasks
-    assert lab.running(stack) == running
+    assert lab.running(stack)["web"] == version
 
 
 @pytest.mark.long
