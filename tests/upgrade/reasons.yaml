@@ -44,7 +44,7 @@
   resource: docker:index/* shop_*
   reason: &hashes An image's hash has only the files that its Dockerfile reads. Its services keep the image that they run.
 - environment: *older-defaults
-  resource: docker:index/* status_page-*
+  resource: docker:index/* *_page-*
   reason: *hashes
 - environment: *older-defaults
   resource: swarm:index:HostText *-required-paths
