@@ -76,5 +76,5 @@ def test_a_command_that_runs_pulumi_many_times_asks_once(project):
     shown = type_into(project, "of the team", "down", "--yes")
 
     assert count_questions(shown) == 1
-    assert "1 deleted" in shown
+    assert "Destroyed stack dev" in shown
     assert "of the team" not in shown
