@@ -148,7 +148,9 @@ def test_an_update_without_the_consent_changes_nothing(recorded, empty):
 
 
 @pytest.mark.parametrize("environment", WITH_VERSION_3)
-def test_version_3_restarts_nothing_without_the_setting(environment, recorded, deployed):
+def test_version_3_restarts_nothing_without_the_setting(
+    environment, recorded, deployed
+):
     tasks = deployed.list_tasks()
     deployed.remove_consent()
 
