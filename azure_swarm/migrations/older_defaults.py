@@ -48,6 +48,19 @@ def lacks_alias(deployed: Service, wanted: Service, alias: str) -> bool:
     return alias in _list_aliases(wanted) - _list_aliases(deployed)
 
 
+def find_reusable(
+    running: str, digest: str, build: Mapping[str, Any], platform: str
+) -> str:
+    """Return the running image if it is the state's build of the whole, unchanged context.
+
+    Today's hash has only the files that a Dockerfile reads, so the image is built once more. The
+    releases before 0.3.0 have no record, which would keep the service on its image.
+    """
+    built_for = (build.get("build") or {}).get("platform") or platform
+    is_same = digest and running.endswith(f"@{digest}") and built_for == platform
+    return running if is_same else ""
+
+
 def upgrade_settings(hashes: Mapping[str, str], deployed_with: str) -> dict[str, str]:
     """Return a baseline's settings, which have an entry for the defaults only if they are older.
 

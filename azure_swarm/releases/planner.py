@@ -200,7 +200,7 @@ def _find_reusable(situation: Situation, service: Candidate) -> str:
         for version in stored.list_working(service.name):
             if version.has_content(service.version.source):
                 return version.image
-    return ""
+    return service.unrecorded
 
 
 def _is_unscheduled_job(service: Candidate) -> bool:

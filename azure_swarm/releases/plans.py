@@ -38,6 +38,8 @@ class Candidate:
     """Whether this update gives the image's tag its current digest."""
     is_reusable: bool = False
     """Whether an earlier image of the same source may run instead of a new build or copy."""
+    unrecorded: str = ""
+    """A running image of the requested source that the release record does not have."""
 
     @property
     def is_built(self) -> bool:

@@ -15,6 +15,7 @@ from azure_swarm.components.swarm import swarm_queries
 from azure_swarm.components.swarm.releases import build_sources
 from azure_swarm.engine_api import Service, comparison
 from azure_swarm.engine_api import names as engine_names
+from azure_swarm.migrations import older_defaults
 from azure_swarm.providers.swarm import sdk
 from azure_swarm.releases import planner, plans, record
 from azure_swarm.releases.plans import Supply
@@ -47,6 +48,8 @@ class Requested:
     """Whether an earlier image with the same source may run in its place."""
     pushed_digest: str = ""
     """The digest of an earlier build of this source, if the state still has that build."""
+    unrecorded: str = ""
+    """A running image of this source that the release record does not have."""
     follows_tag: bool = False
     """Whether this update gives the image's tag its current digest."""
     files: build_sources.BuildSources | None = None
@@ -316,7 +319,7 @@ class ServiceImages:
         is_lost = self._model.name in record.BUILT_IN and not self._find_kept(service)
         is_kept = self._update.request.keep_images and not is_lost
         # An unchanged build stays in the state, so the next update need not repeat it.
-        if is_kept and not _is_pushed(name, args, files.hashed_paths):
+        if is_kept and not _find_pushed(name, args, files.hashed_paths):
             return Requested(Supply.BUILD, "", "", "")
 
         image = files.declare(name, args, self._child)
@@ -334,8 +337,24 @@ class ServiceImages:
             image.pushed.triggers.apply(find_source),
             is_reusable=True,
             pushed_digest=container_image.find_pushed_digest(name, image.content_hash),
+            unrecorded=self._find_unrecorded(service, args),
             files=files,
         )
+
+    def _find_unrecorded(
+        self, service: str, args: container_image.ContainerImageArgs
+    ) -> str:
+        """Return the running image of an unchanged context, for a stack without a record."""
+        running = self.get_deployed(service).image
+        if not running or self._update.record.list_known():
+            return ""
+        name = self._make_name(service)
+        build = last_update.find(
+            "docker:index/remoteImage:RemoteImage", f"{name}-build"
+        )
+        digest = _find_pushed(name, args, reads=None)
+        platform = args.get("platform", "")
+        return older_defaults.find_reusable(running, digest, build, platform)
 
     def _mirror_image(self, name: str, image: str) -> copied_image.CopiedImage | None:
         """Copy an external image to the private registry if it matches `mirrored_images`."""
@@ -382,16 +401,16 @@ class ServiceImages:
         )
 
 
-def _is_pushed(
+def _find_pushed(
     name: str, args: container_image.ContainerImageArgs, reads: Collection[str] | None
-) -> bool:
-    """True if the state has a build of the checkout's current context."""
+) -> str:
+    """Return the digest of the state's build if it has the checkout's current context."""
     try:
         content_hash = container_image.hash_content(name, args, reads)
     except inputs.ComponentError:
         # The deployed files may name a context that the checkout no longer has.
-        return False
-    return bool(container_image.find_pushed_digest(name, content_hash))
+        return ""
+    return container_image.find_pushed_digest(name, content_hash)
 
 
 def _get_written_registry(image: str) -> str:

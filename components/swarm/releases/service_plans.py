@@ -126,6 +126,7 @@ class ServicePlans:
             needs={specs[other]["Name"] for other in needs},
             follows_tag=requested.follows_tag,
             is_reusable=requested.is_reusable,
+            unrecorded=requested.unrecorded,
         )
 
     def _find_refusal(self, name: str, plan: plans.Plan) -> str:
