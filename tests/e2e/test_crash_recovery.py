@@ -4,40 +4,38 @@ The tests share one environment, and run in order. A CPU limit makes a small imp
 """
 
 import os
-import pathlib
 import re
-import shutil
 
 import pytest
 
-from tests import judges, waiting
-from tests.e2e import environment
+from tests import waiting
+from tests.e2e import environment, postgres
 
 pytestmark = pytest.mark.long
 
-_FILES = pathlib.Path(__file__).parents[1] / "installed"
 _NAME = f"azsw-recovery-{os.getpid()}"
-_DATA = "/var/lib/postgresql/data"
 _ROWS = 4_000_000
 _APPLICATION = "notes=notes/compose.yaml"
 _SETTINGS = {
     "workers": 0,
     "addressSpace": "10.183.0.0/16",
-    "defaultsVersion": 2,
 }
+# Only a service with this label keeps its short start period.
+_NO_DATABASE = 'labels: {azure-swarm.database: "false"}'
 _COMPOSE = f"""
 services:
   db:
     build: db
     command: [postgres, -c, max_wal_size=10GB, -c, checkpoint_timeout=1h]
     environment: {{POSTGRES_PASSWORD: unused}}
-    volumes: ["data:{_DATA}"]
+    volumes: ["data:{postgres.DATA}"]
     healthcheck:
       test: [CMD, pg_isready, --host=127.0.0.1, --username=postgres]
       interval: 2s
       retries: 2
       start_period: 30s
     deploy:
+      {_NO_DATABASE}
       resources:
         limits: {{cpus: "0.1"}}
 volumes:
@@ -47,17 +45,8 @@ volumes:
 
 @pytest.fixture(scope="module")
 def image(tmp_path_factory):
-    context = tmp_path_factory.mktemp("image")
-    prefix = judges.find_program("postgres-17")
-    unused = shutil.ignore_patterns("include", "*.a", "man", "doc")
-    shutil.copytree(prefix, context / "packages", symlinks=True, ignore=unused)
-    shutil.copy(_FILES / "postgres/Dockerfile", context)
-    shutil.copy(_FILES / "gallery/db/entrypoint", context)
-    values = {"PREFIX": prefix, "MAJOR": 17, "DIRECTORY": _DATA, "VOLUME": _DATA}
-    flags = [f"--build-arg={key}={value}" for key, value in values.items()]
-    environment.docker("build", f"--tag={_NAME}", *flags, str(context))
-    yield _NAME
-    environment.docker("rmi", _NAME)
+    with postgres.build_image(_NAME, tmp_path_factory.mktemp("image")) as name:
+        yield name
 
 
 @pytest.fixture(scope="module")
@@ -96,7 +85,7 @@ def _count_stopped(env):
     return sum(state.startswith("Complete") for state in states)
 
 
-def test_version_2_repeats_the_recovery_and_doctor_names_the_start_period(env):
+def test_a_short_start_period_repeats_the_recovery(env):
     _crash_after_import(env)
 
     waiting.wait_for(lambda: _count_stopped(env) >= 2, 180, "swarm stops two tasks")
@@ -106,17 +95,14 @@ def test_version_2_repeats_the_recovery_and_doctor_names_the_start_period(env):
     assert len(starts) >= 2
     assert len(set(starts)) == 1
     assert "redo done" not in log
-    assert "'start_period: 10m'" in " ".join(env.run("doctor", check=False).split())
 
 
-def test_version_3_finishes_the_recovery_and_says_what_it_waits_for(env):
-    env.configure(defaultsVersion=3)
+def test_a_database_finishes_the_recovery_and_says_what_it_waits_for(env):
+    hostname = env.read_template("notes_db")["ContainerSpec"]["Hostname"]
+    env.edit("notes/compose.yaml", lambda text: text.replace(_NO_DATABASE, ""))
 
     output = " ".join(env.run("up").split())
 
     assert "waiting up to 10 min for its health check: 127.0.0.1:5432 - " in output
     assert _query(env, "SELECT count(*) FROM t") == str(_ROWS)
-    kept = re.search(r"keeps its current hostname ([0-9a-f]{12})", output)[1]
-    assert _on_host(env, "exec", _find_container(env), "hostname") == kept
-    # It is Docker's default for an earlier container.
-    assert _on_host(env, "inspect", "--format={{.Config.Hostname}}", kept) == kept
+    assert _on_host(env, "exec", _find_container(env), "hostname") == hostname
