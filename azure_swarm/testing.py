@@ -31,8 +31,9 @@ from google.protobuf import json_format
 from pulumi.runtime import config, mocks, rpc, sync_await
 from pulumi.runtime.proto import resource_pb2
 
-from azure_swarm import arm, failures, pulumi_files, transformations, values
+from azure_swarm import arm, failures, transformations, values
 from azure_swarm.arm import catalogue
+from azure_swarm.compose import pulumi_files
 from azure_swarm.engine_api import views
 from azure_swarm.providers import base
 from azure_swarm.providers.swarm import sdk

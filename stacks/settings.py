@@ -14,12 +14,12 @@ from typing import Annotated, Any, NotRequired
 
 import pulumi
 
-from azure_swarm import pulumi_files
 from azure_swarm.components import cluster_settings, inputs, validators
 from azure_swarm.components.azure import backups, budget, key_vault, logs, outages
 from azure_swarm.components.network import region
 from azure_swarm.components.package import component
 from azure_swarm.components.swarm.variables import stack_variables
+from azure_swarm.compose import pulumi_files
 from azure_swarm.releases import requests
 
 # No valid value is this long. YAML aliases can expand a few lines into a value of gigabytes.

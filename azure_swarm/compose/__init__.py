@@ -32,6 +32,7 @@ reads it. A file passes through the modules in this order:
 `refusals` and `differences` serve the commands `check` and `diff` of `__main__`, and
 `reference` writes the table of keys in the docs. `dockerfiles`, `build_reads` and `build_outputs`
 describe a build. `debug_settings` serves the warnings of `init` and `env import`.
+`pulumi_files` reads the Pulumi settings, which name the compose files and have their variables.
 """
 
 from azure_swarm.compose.conversion import Build, StackSpec, convert

@@ -13,7 +13,6 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import pulumi_files
 from azure_swarm.compose import (
     conversion,
     documents,
@@ -23,6 +22,7 @@ from azure_swarm.compose import (
     loader,
     local_files,
     model,
+    pulumi_files,
     readers,
     scalars,
     secret_texts,

@@ -6,8 +6,8 @@ import pathlib
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from azure_swarm import compose, operate, pulumi_files, user_files
-from azure_swarm.compose import env_files, env_sources, scalars, stand_ins
+from azure_swarm import compose, operate, user_files
+from azure_swarm.compose import env_files, env_sources, pulumi_files, scalars, stand_ins
 from azure_swarm.operate import settings_files
 from azure_swarm.operate.stacks import Stack
 lazy from azure_swarm.operate import program_values

@@ -18,10 +18,10 @@ import subprocess
 from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any
 
-from azure_swarm import hints, operate, pulumi_files
+from azure_swarm import hints, operate
 from azure_swarm.arm import regions
 from azure_swarm.components import validators
-from azure_swarm.compose import errors
+from azure_swarm.compose import errors, pulumi_files
 from azure_swarm.operate import programs, projects
 from azure_swarm.sandbox import home
 

@@ -13,9 +13,10 @@ from typing import Any
 
 import yaml
 
-from azure_swarm import compose, hints, operate, pulumi_files, user_files
+from azure_swarm import compose, hints, operate, user_files
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm.ports import port_lists
+from azure_swarm.compose import pulumi_files
 from azure_swarm.engine_api import homes
 from azure_swarm.operate import projects, settings_files
 from azure_swarm.scaffold import (

@@ -7,9 +7,15 @@ import pathlib
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from azure_swarm import compose, pulumi_files
+from azure_swarm import compose
 from azure_swarm.components.swarm.variables import secret_values
-from azure_swarm.compose import env_files, env_sources, secret_texts, stand_ins
+from azure_swarm.compose import (
+    env_files,
+    env_sources,
+    pulumi_files,
+    secret_texts,
+    stand_ins,
+)
 from azure_swarm.operate import program_values
 
 

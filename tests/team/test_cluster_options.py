@@ -92,7 +92,6 @@ def test_a_child_of_a_protected_cluster_releases_without_protection(fast_lab):
     assert "shop-manager-0" in _list_names(program)
 
 
-@pytest.mark.long
 def test_an_alias_that_renames_is_refused_but_one_that_moves_works(lab):
     program = Program(lab, _rename("shop", 'pulumi.Alias(name="gone")'), web=WEB)
     program.up()

@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 import azure_swarm
-from azure_swarm import pulumi_files
+from azure_swarm.compose import pulumi_files
 from azure_swarm.engine_api import Service
 from azure_swarm.scaffold import trial
 from tests.team import released_version

@@ -2,7 +2,8 @@
 
 import pytest
 
-from azure_swarm import hints, operate, pulumi_files
+from azure_swarm import hints, operate
+from azure_swarm.compose import pulumi_files
 from azure_swarm.operate import settings_files
 from tests import checkout, smoke
 from tests.unit.stacks import environments, team

@@ -6,8 +6,8 @@ import pathlib
 import sys
 from collections.abc import Iterator
 
-from azure_swarm import operate, pulumi_files, setup
-from azure_swarm.compose import conversion, env_sources, file_trees
+from azure_swarm import operate, setup
+from azure_swarm.compose import conversion, env_sources, file_trees, pulumi_files
 from azure_swarm.operate import clouds, projects, settings_files
 from azure_swarm.operate.ci import access, states, steps, submodules
 from azure_swarm.operate.ci import setup as ci_setup

@@ -17,13 +17,13 @@ from typing import Any
 
 from pulumi import automation
 
-from azure_swarm import compose, hints, operate, pulumi_files
+from azure_swarm import compose, hints, operate
 from azure_swarm.components import cluster_settings, inputs
 from azure_swarm.components.swarm import applications, compose_stack, swarm_cluster
 from azure_swarm.components.swarm.branches import checks, isolation, program
 from azure_swarm.components.swarm.variables import untracked_files
 from azure_swarm.components.swarm.volumes import image_volumes
-from azure_swarm.compose import scalars
+from azure_swarm.compose import pulumi_files, scalars
 from azure_swarm.engine_api import ApiObject, NodeFacts, platforms
 from azure_swarm.operate import env_settings, program_values, settings_files, terminal
 from azure_swarm.operate.access import forwarding

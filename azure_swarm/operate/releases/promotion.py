@@ -3,7 +3,8 @@
 import itertools
 from collections.abc import Mapping
 
-from azure_swarm import compose, operate, pulumi_files
+from azure_swarm import compose, operate
+from azure_swarm.compose import pulumi_files
 from azure_swarm.engine_api import databases
 from azure_swarm.operate import env_settings, settings_files
 from azure_swarm.operate.releases import history, image_plans, records

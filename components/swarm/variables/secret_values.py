@@ -6,10 +6,10 @@ from typing import Any
 
 import pulumi
 
-from azure_swarm import pulumi_files, values
+from azure_swarm import values
 from azure_swarm.components import inputs
 from azure_swarm.components.swarm.variables import missing_outputs, stack_variables
-from azure_swarm.compose import interpolation, scalars, secret_texts
+from azure_swarm.compose import interpolation, pulumi_files, scalars, secret_texts
 
 Variables = Mapping[str, str | int | pulumi.Output[Any]]
 """The values of compose interpolation variables, keyed by name."""

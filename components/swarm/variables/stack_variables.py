@@ -12,9 +12,8 @@ from typing import Any
 import pulumi
 import yaml
 
-from azure_swarm import pulumi_files
 from azure_swarm.components import inputs, validators
-from azure_swarm.compose import scalars
+from azure_swarm.compose import pulumi_files, scalars
 
 _SETTING = "variables"
 # A shorter secret, such as 1 or true, may equal another variable's value by chance.

@@ -6,9 +6,10 @@ The result depends on the previous state. `migrations/hidden_variables.py` finds
 import shlex
 from collections.abc import Sequence
 
-from azure_swarm import compose, pulumi_files
+from azure_swarm import compose
 from azure_swarm.components import inputs, last_update, stack_hints
 from azure_swarm.components.swarm.variables import secret_values, stack_variables
+from azure_swarm.compose import pulumi_files
 from azure_swarm.migrations import hidden_variables
 from azure_swarm.releases import record, storage, updates
 
