@@ -150,7 +150,7 @@ class Smoke:
         self._backup = backup["name"]
         assert self._env.count_orders("PUT", "orders/customer/later-order") == 2
         self._env.configure(storageHost="worker-0")
-        output = self._env.run("up")
+        output = self._env.run("up", "--verbose")
         assert "moving the data disk to worker-0-" in output, (
             f"{output}\nNo disk has moved."
         )

@@ -94,7 +94,7 @@ def list_replaced_hosts(result):
 def index_resources(environment):
     """Return the resources by URN, without the engine's own provider, which reads the state."""
     return {
-        resource["urn"]: [resource.get(key) for key in ("id", "inputs", "outputs")]
+        resource["urn"]: list(map(resource.get, ("id", "inputs", "outputs")))
         for resource in environment.resources
         if resource["type"] != "pulumi:providers:pulumi"
     }
