@@ -13,10 +13,10 @@ from tests.e2e import environment, laptops, postgres
 pytestmark = pytest.mark.long
 
 _NAME = f"azsw-consent-{os.getpid()}"
+_APPLICATION = "notes=examples/notes/compose.yaml"
 _SETTINGS = {
     "workers": 0,
     "addressSpace": "10.184.0.0/16",
-    "applications": ["notes=examples/notes/compose.yaml"],
     "defaultsVersion": 1,
 }
 _COMPOSE = f"""
@@ -67,6 +67,7 @@ def laptop(tmp_path_factory):
             write_web("v1")
             env.pulumi("stack", "init")
             env.configure(**_SETTINGS)
+            env.pulumi("config", "set", "--path", "applications[0]", _APPLICATION)
             env.make("up")
             write_web("v2")
             env.make("up")
