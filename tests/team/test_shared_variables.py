@@ -277,14 +277,16 @@ def test_a_shared_value_that_is_deployed_is_not_refused(fast_lab, files):
 
 
 @pytest.mark.long
-def test_releasing_one_application_does_not_skip_the_others_check(fast_lab):
+def test_releasing_one_application_does_not_skip_the_others_check(lab, tmp_path):
+    old = released_version.ReleasedVersion("b4495a7", tmp_path / "old")
     other = yaml.safe_dump({"services": {"api": {**NGINX, "environment": VARIABLES}}})
-    ada = fast_lab.start({"web": WEB}, {"other/compose.yaml": other})
+    ada = old.start(lab, {"web": WEB}, files={"other/compose.yaml": other})
     applications = ["notes=../compose.yaml", "other=../other/compose.yaml"]
     ada.set("dev", applications=applications, variables={"MAIL_KEY": "key"})
-    deploy_as_0_5_0(ada)
     share(ada, {"OPEN_SIGNUP": "false"})
-    tasks = list_tasks(fast_lab)
+    ada.commit()
+    old.must(ada, "up --yes")
+    tasks = list_tasks(lab)
 
     refused = ada.run("up notes --yes")
 
@@ -292,4 +294,4 @@ def test_releasing_one_application_does_not_skip_the_others_check(fast_lab):
     assert follow(ada, refused) == ["OPEN_SIGNUP"]
     ada.must("up notes --yes")
     ada.must("up --yes")
-    assert list_tasks(fast_lab) == tasks
+    assert list_tasks(lab) == tasks
