@@ -47,6 +47,12 @@ def _find_encoding(data: bytes) -> str:
     return json.detect_encoding(data[:3].ljust(3))
 
 
+def find_project(start: pathlib.Path) -> pathlib.Path | None:
+    """Return the nearest Pulumi.yaml. With Pulumi's option `main`, a program runs below it."""
+    files = (folder / "Pulumi.yaml" for folder in (start, *start.parents))
+    return next(filter(pathlib.Path.is_file, files), None)
+
+
 def read_for_search(file: pathlib.Path) -> str:
     """Return a file's text with its invalid bytes replaced; empty if there is no such file."""
     return decode(file.read_bytes(), "replace") if file.is_file() else ""

@@ -11,7 +11,7 @@ import re
 
 import yaml
 
-from azure_swarm import hints
+from azure_swarm import hints, user_files
 
 NEW_SECRET = "gets a new secret value for "
 """Precedes the variables in the provider's note, from which a preview's summary reads them."""
@@ -40,9 +40,7 @@ _PYTHON_INPUTS = {
 
 def find_own_runtime() -> str | None:
     """Return the runtime of the reader's own program, such as `go`, or None if settings apply."""
-    here = pathlib.Path.cwd()
-    files = (folder / "Pulumi.yaml" for folder in (here, *here.parents))
-    file = next(filter(pathlib.Path.is_file, files), None)
+    file = user_files.find_project(pathlib.Path.cwd())
     if file is None:
         return None
     try:

@@ -53,7 +53,7 @@ def require_for_aliases(
         for key, spec in model.services.items()
         if (alias := project.services.get(key, {}).get("container_name"))
         for deployed in last_update.list_specs(spec["Name"])
-        if older_defaults.lacks_alias(Service(deployed), Service(spec), alias)
+        if alias in Service(spec).aliases - Service(deployed).aliases
     ]
     if version or not restarting:
         return

@@ -14,6 +14,7 @@ from typing import Annotated, Any, NotRequired
 
 import pulumi
 
+from azure_swarm import user_files
 from azure_swarm.components import cluster_settings, inputs, validators
 from azure_swarm.components.azure import backups, budget, key_vault, logs, outages
 from azure_swarm.components.network import region
@@ -254,7 +255,7 @@ def list_unknown_keys(
 
 def _list_declared_keys() -> list[str]:
     """List the config keys that the nearest Pulumi.yaml declares."""
-    file = pulumi_files.find_project(pathlib.Path.cwd())
+    file = user_files.find_project(pathlib.Path.cwd())
     return list(pulumi_files.list_declared(pulumi_files.read(file))) if file else []
 
 

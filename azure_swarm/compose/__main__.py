@@ -13,6 +13,7 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from azure_swarm import user_files
 from azure_swarm.compose import (
     conversion,
     documents,
@@ -277,7 +278,7 @@ def _make_options(
 def _read_variables(file: pathlib.Path) -> dict[str, str]:
     """Return the variables of a stack's file, together with those of its project."""
     own = _read_setting(file, "variables")
-    project = pulumi_files.find_project(file.absolute().parent)
+    project = user_files.find_project(file.absolute().parent)
     shared = pulumi_files.read_shared_variables(project)
     texts = {name: scalars.format_scalar(value) for name, value in shared.items()}
     return dict(pulumi_files.merge_variables(texts, own))

@@ -37,7 +37,7 @@ def exempt_jobs(project: model.Project, deployed: data_folders.Deployed) -> None
             spec
             for spec in map(Service, deployed(f"{project.stack}_{name}"))
             if one_off_jobs.may_be_job(spec)
-            if not _has_alias(spec, _get_container_name(service))
+            if _get_container_name(service) not in spec.aliases
         ]
         if jobs:
             del service["container_name"]
@@ -47,10 +47,6 @@ def exempt_jobs(project: model.Project, deployed: data_folders.Deployed) -> None
             )
             is_job = one_off_jobs.guess(jobs[0]) is one_off_jobs.Kind.JOB
             project.ignore(("services", name, "container_name"), reason, is_job)
-
-
-def _has_alias(spec: Service, alias: str) -> bool:
-    return any(alias in network.get("Aliases", ()) for network in spec.networks)
 
 
 def add_container_names(project: model.Project) -> None:

@@ -53,12 +53,6 @@ def list_declared(project: Mapping[str, Any]) -> dict[str, Any]:
     return declared
 
 
-def find_project(start: pathlib.Path) -> pathlib.Path | None:
-    """Return the nearest Pulumi.yaml. With Pulumi's option `main`, a program runs below it."""
-    files = (folder / "Pulumi.yaml" for folder in (start, *start.parents))
-    return next(filter(pathlib.Path.exists, files), None)
-
-
 def parse_variables(setting: Any) -> Any:
     """Return the setting `variables`, decoded if it is a JSON string, or {} if it is absent."""
     with contextlib.suppress(TypeError, ValueError):
@@ -71,7 +65,12 @@ def read_shared_variables(project: pathlib.Path | None) -> dict[str, Any]:
     description = read(project) if project and project.exists() else None
     if not isinstance(description, dict):
         return {}
-    shared = parse_variables(list_declared(description).get("variables"))
+    return select_variables(list_declared(description))
+
+
+def select_variables(declared: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the `variables` in the result of `list_declared`."""
+    shared = parse_variables(declared.get("variables"))
     return shared if isinstance(shared, dict) else {}
 
 

@@ -98,6 +98,11 @@ class Service:
         return next((mode for mode in _MODES if mode in given), "Replicated")
 
     @property
+    def aliases(self) -> set[str]:
+        """Its aliases on all networks."""
+        return {name for one in self.networks for name in one.get("Aliases", ())}
+
+    @property
     def is_job(self) -> bool:
         """True if its tasks run to their end, again after every write."""
         return self.mode.endswith("Job")

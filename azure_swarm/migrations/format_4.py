@@ -9,13 +9,12 @@ import json
 import os
 import pathlib
 import posixpath
-import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import lookups
 from azure_swarm.engine_api import ApiObject, Service, mounts, routing
-from azure_swarm.releases import origins, record, versions
+from azure_swarm.releases import origins, record, storage, versions
 lazy from azure_swarm import compose
 lazy from azure_swarm.compose import data_folders, model
 lazy from azure_swarm.releases import file_changes
@@ -41,7 +40,7 @@ _NAMED_OPTIONS = {
 
 def is_before_0_6(deployed_with: str) -> bool:
     """True if a record's `deployed_with` is empty, or a release of this format."""
-    return list(map(int, re.findall(r"\d+", deployed_with))) < [0, 6]
+    return storage.parse_release(deployed_with) < [0, 6]
 
 
 def upgrade_record(outputs: Mapping[str, Any]) -> Mapping[str, Any]:

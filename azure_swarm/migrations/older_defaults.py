@@ -8,7 +8,6 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from azure_swarm.engine_api import Service
 from azure_swarm.migrations import format_4
 from azure_swarm.releases import storage, versions
 
@@ -43,11 +42,6 @@ def is_first_update(resources: Resources) -> bool:
     return not releases or any(map(format_4.is_before_0_6, releases))
 
 
-def lacks_alias(deployed: Service, wanted: Service, alias: str) -> bool:
-    """True if a service restarts for the alias of its `container_name`."""
-    return alias in _list_aliases(wanted) - _list_aliases(deployed)
-
-
 def find_reusable(
     running: str, digest: str, build: Mapping[str, Any], platform: str
 ) -> str:
@@ -72,7 +66,3 @@ def upgrade_settings(hashes: Mapping[str, str], deployed_with: str) -> dict[str,
     elif format_4.is_before_0_6(deployed_with):
         upgraded[_IN_BASELINE] = "older"
     return upgraded
-
-
-def _list_aliases(service: Service) -> set[str]:
-    return {name for network in service.networks for name in network.get("Aliases", ())}

@@ -131,9 +131,10 @@ def read_all(
     """
     settings = _read_defaults()
     if runs_our_program(folder):
-        for given in (_read_declared(folder), read(stack, folder, file)):
+        declared = _read_declared(folder)
+        for given in (declared, read(stack, folder, file)):
             settings |= {key: item for key, item in given.items() if item is not None}
-        shared = pulumi_files.read_shared_variables(folder / projects.FILE)
+        shared = pulumi_files.select_variables(declared)
         settings["variables"] = pulumi_files.merge_variables(
             shared, settings["variables"]
         )

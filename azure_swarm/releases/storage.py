@@ -6,6 +6,7 @@ values, so each is stored once, under its hash.
 
 import dataclasses
 import json
+import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -22,6 +23,11 @@ Every version refuses a higher format, and reads the lower ones through `migrati
 
 class FormatError(Exception):
     """The record has a format that only a later version knows."""
+
+
+def parse_release(version: str) -> list[int]:
+    """Return the major, minor and patch numbers, ignoring a suffix such as `rc1`."""
+    return [int(number) for number in re.findall(r"\d+", version)[:3]]
 
 
 def make_name(swarm: str) -> str:

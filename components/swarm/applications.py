@@ -130,8 +130,9 @@ def read(
         for name, own in chosen.items()
     }
 
+    variables = stack_variables.complete(settings.variables)
+
     def read_with(invented: Mapping[str, str]) -> Applications:
-        variables = stack_variables.complete(settings.variables)
         given = dataclasses.replace(settings, variables={**invented, **variables})
         loaded = loader.Loader(files, given)
         projects = loaded.projects

@@ -35,10 +35,6 @@ class Verbose:
             self.last_run([events.Message(events.Severity.ERROR, one.message, one.urn)])
         return report
 
-    def destroy(self, options: Sequence[str]) -> int:
-        """Destroy the stack. Pulumi asks first, unless the options include `--yes`."""
-        return self._stack.run("destroy", *options)
-
 
 class Summary:
     """Shows builds, hosts and rollouts. The attributes describe the latest run."""

@@ -2,7 +2,6 @@
 
 import dataclasses
 import pathlib
-import re
 
 import pulumi
 
@@ -73,14 +72,9 @@ def _warn_if_missing(checkout: str, folder: pathlib.Path, *commits: str) -> None
 
 def _warn_of_downgrade(deployed: str) -> None:
     installed = azure_swarm.__version__
-    if _parse_version(installed) < _parse_version(deployed):
+    if storage.parse_release(installed) < storage.parse_release(deployed):
         pulumi.warn(
             f"This stack was last deployed with azure-swarm {deployed}, but you are running "
             f"{installed}. If a colleague has upgraded the project, pull their change of "
             f"requirements.txt. Otherwise, pin {deployed} there, unless you intend a downgrade."
         )
-
-
-def _parse_version(version: str) -> list[int]:
-    """Return the major, minor and patch numbers, ignoring a suffix such as `rc1`."""
-    return [int(number) for number in re.findall(r"\d+", version)[:3]]

@@ -12,6 +12,7 @@ from typing import Any
 import pulumi
 import yaml
 
+from azure_swarm import program_runs, user_files
 from azure_swarm.components import inputs, validators
 from azure_swarm.compose import pulumi_files, scalars
 
@@ -81,14 +82,16 @@ def _qualify(key: str) -> str:
     return key if ":" in key else f"{pulumi.get_project()}:{key}"
 
 
+@program_runs.once
 def _read_shared() -> dict[str, Any]:
-    project = pulumi_files.find_project(pathlib.Path.cwd())
+    project = user_files.find_project(pathlib.Path.cwd())
     return pulumi_files.read_shared_variables(project)
 
 
+@program_runs.once
 def _read_written() -> dict[str, object]:
     """Return the settings as the stack's file has them, by full key; none without that file."""
-    project = pulumi_files.find_project(pathlib.Path.cwd())
+    project = user_files.find_project(pathlib.Path.cwd())
     folder = pathlib.Path()
     try:
         if project:
