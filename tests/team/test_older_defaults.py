@@ -202,6 +202,18 @@ def test_a_container_name_restarts_no_service_of_components_without_consent(lab,
     assert "store" in Service(spec).networks[0]["Aliases"]
 
 
+def test_a_new_container_name_needs_no_consent_in_a_current_stack(fast_lab):
+    database = {"image": "box:1", "deploy": FAST}
+    program = own_programs.Program(fast_lab, _COMPONENTS, db=database)
+    program.up()
+    program.compose(db=database | {"container_name": "store"})
+
+    program.up()
+
+    (spec,) = program.machines.swarm.objects.list_specs()
+    assert "store" in Service(spec).aliases
+
+
 def test_a_new_stack_refuses_a_removed_version_and_creates_nothing(fast_lab):
     ada = fast_lab.start({"web": WEB})
     assert "defaultsVersion" not in (ada.folder / "deploy/Pulumi.yaml").read_text()

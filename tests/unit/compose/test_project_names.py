@@ -52,6 +52,15 @@ def test_a_deployed_value_with_the_older_name_is_refused(tmp_path, text):
         convert(load(tmp_path, text), [old.source])
 
 
+@pytest.mark.parametrize("text", USES)
+def test_a_value_that_is_deployed_with_the_applications_name_passes(tmp_path, text):
+    deployed = convert(load(tmp_path, text))
+
+    again = convert(load(tmp_path, text), [deployed.source])
+
+    assert again.environment == deployed.environment
+
+
 def test_the_advice_keeps_a_project_name_from_an_env_file(tmp_path):
     (tmp_path / "db.env").write_text("COMPOSE_PROJECT_NAME=shop\n")
     text = "services:\n  db:\n    image: x\n    env_file: db.env\n"
