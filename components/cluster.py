@@ -111,9 +111,9 @@ class ClusterInputs(swarm_cluster.SwarmInputs, compose_stack.ServiceInputs):
     ]
     """The published ports to open to the internet or to `client_networks`.
 
-    Examples are 80, 53/udp and 40000-40099. All other ports stay closed. The default, auto, opens
-    every published port except TCP ports bound to a loopback address such as 127.0.0.1 and UDP
-    ports bound to an IP address.
+    Examples are 80, 53/udp and 40000-40099. All other ports stay closed. Without a list, or with
+    auto, only TCP ports 80 and 443 open, and any other port is refused unless it is bound to a
+    loopback address such as 127.0.0.1.
     """
     require_digests: NotRequired[bool]
     """Whether images that the stack does not build must be pinned by digest; default no.
@@ -515,7 +515,6 @@ class Cluster(pulumi.ComponentResource):
             "host_options": self._host_options,
             "open_ports": ports,
             "open_udp_ports": udp_ports,
-            "held_udp_ports": self._forwarding.held_udp_ports,
             "inside_ports": inside_ports,
             "protect": self._protect,
         }

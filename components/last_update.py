@@ -213,10 +213,3 @@ def list_forwarded_ports(name: str) -> list[tuple[str, int]]:
     """List the protocol and port of each rule that azure-swarm created on a load balancer."""
     matches = map(_OUR_RULE.fullmatch, list_balancing_rules(name))
     return [(match[1], int(match[2])) for match in matches if match]
-
-
-def list_held_udp_ports(network: str) -> set[int]:
-    """List the published UDP ports that stay closed until `publicPorts` names them."""
-    for state in find_states(_NETWORK, network):
-        return set(map(int, state["heldUdpPorts"]))
-    return set()

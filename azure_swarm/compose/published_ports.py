@@ -36,9 +36,7 @@ class PublishedPort:
 
     @property
     def is_local(self) -> bool:
-        """True if its address keeps it from the internet; for TCP, only loopback does."""
-        if self.protocol != "tcp":
-            return self.has_address
+        """True if the file limits it to a loopback address."""
         try:
             return ipaddress.ip_address(self.host_ip.strip("[]")).is_loopback
         except ValueError:
@@ -85,7 +83,7 @@ def warn_of_addresses(project: model.Project, name: str) -> None:
         reason = (
             f"publishes {_name_ports(closed)} on every IP address of the nodes, "
             "because a swarm cannot bind to a single address. On Azure, "
-            "such a port is closed to the internet, unless it is open already or "
+            "such a port is closed to the internet, unless it is "
             f"in {wording.spell('the setting publicPorts')}"
         )
         if tcp := [port for port in closed if port.protocol == "tcp"]:

@@ -21,7 +21,6 @@ def upgrade_state(stored: Mapping[str, Mapping[str, Any]]) -> dict[str, dict[str
         (entry["type"], urn.rpartition("::")[2]): entry["outputs"]
         for urn, entry in resources.items()
     }
-    format_2.hold_udp_ports(by_name)
     format_2.tolerate_sites(by_name)
     format_4.label_backend_ports(by_name)
     return resources

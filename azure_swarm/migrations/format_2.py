@@ -3,42 +3,13 @@
 from collections.abc import Mapping
 from typing import Any
 
-from azure_swarm.engine_api import Service
 from azure_swarm.releases import record, versions
 lazy from azure_swarm.boot import ssh_keys
 
 _Outputs = Mapping[tuple[str, str], dict[str, Any]]
 """The outputs of each resource, by type and Pulumi name."""
 
-_BALANCER = "azure-native:network:LoadBalancer"
-_NETWORK = "azure-swarm:components:ClusterNetwork"
-_SERVICE = "swarm:index:Service"
 _SITES = "azure-swarm:components:Sites"
-
-
-def hold_udp_ports(resources: _Outputs) -> None:
-    """Record in each network the published UDP ports that its load balancer does not forward.
-
-    This format left such ports closed, and an upgrade must not expose them.
-    """
-    for (kind, name), network in resources.items():
-        if kind != _NETWORK or "heldUdpPorts" in network:
-            continue
-        prefix = name.removesuffix("net")
-        balancer = resources.get((_BALANCER, f"{prefix}edge-lb"), {})
-        rules = [rule["name"] for rule in balancer.get("loadBalancingRules") or ()]
-        network["name"] = name
-        network["heldUdpPorts"] = [
-            port for port in _list_udp_ports(resources) if f"udp-{port}" not in rules
-        ]
-
-
-def _list_udp_ports(resources: _Outputs) -> list[int]:
-    ports: set[tuple[str, int]] = set()
-    for (kind, _), outputs in resources.items():
-        if kind == _SERVICE:
-            ports.update(Service(outputs.get("spec", {})).published)
-    return sorted(int(number) for protocol, number in ports if protocol == "udp")
 
 
 def tolerate_sites(resources: _Outputs) -> None:

@@ -148,7 +148,7 @@ def _explain(
     model: compose.StackSpec, port: compose.PublishedPort, stand_ins: Mapping[str, str]
 ) -> str:
     """Return why a port does not seem to be the entry point, or an empty string if it may."""
-    if port.is_local:
+    if port.is_local or (port.protocol != "tcp" and port.has_address):
         return f"the file binds it to {port.host_ip}"
     if reason := _rule_out(model, port, stand_ins):
         return reason

@@ -279,9 +279,7 @@ class _Writer:
 
         report = self.report
         report.public_ports = settings_files.parse(self._settings["publicPorts"])
-        public = port_lists.read_list(report.public_ports)
-        if port_lists.AUTO in report.public_ports:
-            public |= {port.key for port in model.published if not port.is_local}
+        public = port_lists.select_public(report.public_ports, model.published)
         report.entry_points = [
             ports.describe(port) for port in model.published if port.key in public
         ]

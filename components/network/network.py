@@ -46,8 +46,6 @@ class ClusterNetworkArgs(TypedDict):
     """TCP ports that clients may reach through the load balancer; default none."""
     open_udp_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """UDP ports that clients may reach through the load balancer; default none."""
-    held_udp_ports: NotRequired[Sequence[int]]
-    """Published UDP ports to record in the state, so updates keep them closed; default none."""
     inside_ports: NotRequired[Sequence[Annotated[int, validators.published_port]]]
     """TCP ports to open between hosts, in addition to the swarm's own ports; default none."""
     defaults_version: NotRequired[Annotated[int, upgrade_consent.check_version]]
@@ -183,7 +181,6 @@ class ClusterNetwork(pulumi.ComponentResource):
                 "jumpHost": self.access.jump_host or "",
                 "wrong": wrong,
                 "name": name,
-                "heldUdpPorts": list(args.get("held_udp_ports", ())),
                 **fixed_facts,
                 **history,
             }

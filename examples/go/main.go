@@ -11,7 +11,6 @@ func main() {
 			// SSH is allowed from these networks only.
 			OperatorNetworks: pulumi.ToStringArray([]string{"203.0.113.0/24"}),
 			Applications:     pulumi.ToStringMap(map[string]string{"web": "compose.yaml"}),
-			PublicPorts:      pulumi.ToStringArray([]string{"80"}),
 		})
 		if err != nil {
 			return err

@@ -11,7 +11,6 @@ web = Cluster(
     {
         "access_options": access,
         "applications": {"site": "compose.yaml"},
-        "public_ports": [80],
     },
 )
 

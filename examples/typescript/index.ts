@@ -4,7 +4,6 @@ const shop = new swarm.Environment("shop", {
     // SSH is allowed from these networks only.
     operatorNetworks: ["203.0.113.0/24"],
     applications: { web: "compose.yaml" },
-    publicPorts: ["80"],
 });
 
 export const urls = shop.urls;

@@ -7,5 +7,4 @@ resources:
     properties:
       operatorNetworks: [203.0.113.0/24]  # SSH is allowed from these networks only.
       applications: {web: compose.yaml}
-      publicPorts: ["80"]
 outputs: {urls: "${shop.urls}"}

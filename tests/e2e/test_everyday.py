@@ -49,10 +49,7 @@ def test_up_shows_nodes_services_and_an_address_that_answers(dev, first_up):
     assert f"http://{dev.address}" in first_up
     assert re.search(r"^Host +manager-0-\w+: joined the swarm", first_up, re.MULTILINE)
     assert re.search(r"^Took \d+ s\.$", first_up, re.MULTILINE)
-    warnings = set(re.findall(r"Warning +([^.]*)", first_up))
-    assert warnings == {
-        "This update opens TCP port 80 of shop_edge to the whole internet"
-    }
+    assert "Warning" not in first_up
     assert "Outputs:" not in first_up
     assert dev.run("url").strip() == f"http://{dev.address}"
 

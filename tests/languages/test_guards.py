@@ -147,8 +147,11 @@ def test_advice_names_the_inputs_of_a_program_in_yaml(program):
     (program.folder / "compose.yaml").write_text(_COMPOSE + database)
     program.write_environment()
     # Pulumi's progress lines would repeat each message.
-    before = program.stack._run("preview").stdout.partition("Diagnostics:")[2]
-    advice = re.findall(r"DANGER.* input (\w+) to (.*) in your", before)
+    before = program.stack._run("preview", check=False).stdout
+    diagnostics = before.partition("Diagnostics:")[2]
+    advice = sorted(
+        set(re.findall(r"open: set the input (\w+) to (.*) in your", diagnostics))
+    )
 
     program.write_environment(**{key: json.loads(value) for key, value in advice})
     after = program.stack._run("preview").stdout

@@ -9,7 +9,7 @@ import sys
 import pytest
 
 import azure_swarm
-from tests import components_page, goldens, manual
+from tests import components_page, goldens
 
 pytestmark = pytest.mark.slow
 
@@ -17,34 +17,6 @@ _ROOT = pathlib.Path(__file__).parents[2]
 _EXAMPLES = sorted((_ROOT / "examples").glob("*/__main__.py"))
 _PAGE = "docs/api/programs.md"
 HEADINGS = {"README.md": "## Your own program", _PAGE: "## Test it"}
-# A call that passes `args` continues another program, which declares their type.
-_DECLARES = (
-    r"(\b|New)({0})\((?![^()]*, args\))|type: azure-swarm:(index:)?({0})\b|: ({0})Args"
-)
-_FIREWALL = re.compile(_DECLARES.format("Cluster|Environment|Network"))
-
-
-def list_samples():
-    """Yield the place and text of each code block, example file and docstring."""
-    for page in [*manual.PAGES, "core/README.md"]:
-        blocks = re.findall(r"```\w*\n(.*?)```", manual.read_page(page), re.DOTALL)
-        yield from ((page, block) for block in blocks)
-    for suffix in ("py", "ts", "go", "yaml"):
-        for file in _ROOT.glob(f"examples/*/*.{suffix}"):
-            yield str(file.relative_to(_ROOT)), file.read_text()
-    for folder in ("azure_swarm", "components", "stacks"):
-        for file in (_ROOT / folder).rglob("*.py"):
-            for text in re.findall(r'"""(.*?)"""', file.read_text(), re.DOTALL):
-                yield str(file.relative_to(_ROOT)), text
-
-
-def lacks_public_ports(code):
-    """True if a program, or the Pulumi.yaml of `stacks.main`, does not list its ports."""
-    has_settings = re.search(
-        r"^runtime:.*^config:.*^  applications:", code, re.M | re.S
-    )
-    ports = re.search(r'\b(public_?)?ports"?:(?!.*auto)', code, re.IGNORECASE)
-    return bool(has_settings or _FIREWALL.search(code)) and not ports
 
 
 def write_program(root, document, folder):
@@ -97,32 +69,6 @@ def test_the_documented_program_passes_its_tests(document, tmp_path):
     done = run_tests(tmp_path)
 
     assert done.returncode == 0, done.stdout + done.stderr
-
-
-def test_every_program_lists_its_public_ports():
-    samples = list(list_samples())
-
-    found = {place for place, code in samples if _FIREWALL.search(code)}
-    omissions = [place for place, code in samples if lacks_public_ports(code)]
-
-    assert {"README.md", _PAGE, "examples/go/main.go"} <= found
-    assert omissions == []
-
-
-@pytest.mark.parametrize(
-    "code",
-    [
-        'Cluster("a", {"public_ports": ["auto"]})',
-        'args: ClusterArgs = {}\nCluster("a", args)',
-        'new swarm.Environment("a", {})',
-        'new swarm.Network("a", {}); new swarm.Swarm("b", {})',
-        'azureswarm.NewEnvironment(ctx, "a", nil)',
-        "type: azure-swarm:Environment",
-        "runtime: python\nconfig:\n  applications: []",
-    ],
-)
-def test_an_unsafe_program_is_recognized(code):
-    assert lacks_public_ports(code)
 
 
 def test_mypy_accepts_the_programs_and_every_short_name_but_no_misspelt_one(tmp_path):

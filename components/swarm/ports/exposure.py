@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from azure_swarm import compose, sites, wording
 from azure_swarm.components import inputs, last_update, options
-from azure_swarm.components.swarm.ports import forwarding, port_lists
+from azure_swarm.components.swarm.ports import port_lists
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import published_ports
 from azure_swarm.engine_api import Service, databases, routing
@@ -54,107 +54,117 @@ def refuse_public_authority(
 
 
 class Exposure:
-    """Compares planned load balancer ports with the compose files, `publicPorts` and the state."""
+    """Compares the published ports with `publicPorts`, and with the ports that are open now."""
 
     def __init__(
         self,
         models: Mapping[str, compose.StackSpec],
-        planned: forwarding.Forwarding,
-        public_ports: Sequence[str | int],
+        entries: Sequence[str | int],
         before: Collection[port_lists.Port],
-        kept: Iterable[Service] = (),
+        *,
+        is_restricted: bool,
     ) -> None:
-        """Classify the ports, given in `before` the ports that the load balancer forwards now.
-
-        `kept` has deployed services that `models` does not describe.
-        """
-        self._is_restricted = planned.is_restricted
-        self._clients = "the client networks" if self._is_restricted else "the internet"
-        self._entries = public_ports
-        self._named = port_lists.read_list(public_ports)
+        """Classify the ports, given in `before` the ports that the load balancer forwards now."""
+        self._clients = "the client networks" if is_restricted else "the internet"
+        self._entries = entries
         self._before = set(before)
-        self._held = {("udp", number) for number in planned.held_udp_ports}
-        self._open = {("tcp", number) for number in planned.tcp_ports}
-        for numbers in planned.udp_ports.values():
-            self._open |= {("udp", number) for number in numbers}
-
+        self._services: dict[str, Service] = {}
         self._groups: dict[tuple[str, str], list[compose.PublishedPort]] = {}
         """The published ports, by service and protocol."""
-        self._databases: dict[tuple[str, str], set[port_lists.Port]] = {}
-        """The open database ports that `publicPorts` does not list, by service and product."""
         for model in models.values():
             for port in model.published:
                 service = Service(model.services[port.service])
+                self._services[service.name] = service
                 self._groups.setdefault((service.name, port.protocol), []).append(port)
-                self._add_if_database(service, port.key, port.target)
-        for service in kept:
-            for entry in service.ports:
-                key = (entry.get("Protocol", "tcp"), int(entry.get("PublishedPort", 0)))
-                self._add_if_database(service, key, int(entry["TargetPort"]))
-
-        # Every suggested `publicPorts` value omits the unlisted database ports, so it is
-        # safe to follow any of the suggestions.
-        self._safe = self._open.difference(*self._databases.values())
-
-    @property
-    def closing(self) -> set[port_lists.Port]:
+        published = [port for ports in self._groups.values() for port in ports]
+        self._published = {port.key for port in published if port.protocol != "sctp"}
+        self.public = port_lists.select_public(entries, published) & self._published
+        """The ports that the load balancer should forward."""
+        self.closing = self._before - self.public
         """The ports that the load balancer stops forwarding."""
-        return self._before - self._open
 
-    def list_dangers(self) -> Iterator[str]:
-        """List warnings about public database ports that `publicPorts` does not list."""
-        for (service, kind), ports in self._databases.items():
-            subject = f"{_name(ports)} of {service}, which looks like {kind}"
-            if ports <= self._before:
-                danger = f"The whole internet reaches {subject}"
-                goal = "close it"
-            else:
-                danger = f"This update opens {subject}, to the whole internet"
-                goal = "keep it closed"
-            yield (
-                f"DANGER: {danger}. Anybody can try passwords there, and other services do "
-                f"not need the port. To {goal}, {_set(self._safe)}. "
-                "If it must be public, add it to that list."
+    def refuse_undecided(self) -> None:
+        """Without a list, raise a `ComponentError` for a port that the user may want to be public.
+
+        The list in its advice opens no database, and no port that a deployed service has closed.
+        """
+        if port_lists.AUTO not in self._entries:
+            return
+        undecided = []
+        advised = set(self.public)
+        reasons = []
+        for (name, _), ports in self._groups.items():
+            unlisted = {
+                port.key: port
+                for port in ports
+                if port.key in self._published - self.public
+                if not port.is_local or port.key in self._before
+            }
+            if not unlisted:
+                continue
+            undecided.append(f"{_name(unlisted)} of {name}")
+            for reason, keys in self._index_by_objection(
+                name, unlisted.values()
+            ).items():
+                if reason:
+                    reasons.append(
+                        f" That list leaves out {_name(keys)} of {name}, {reason}."
+                    )
+                else:
+                    advised |= keys
+        if undecided:
+            raise inputs.ComponentError(
+                f"Without {wording.spell('the setting publicPorts')}, only TCP ports 80 and 443 "
+                f"can be open to {self._clients}, and only without a bind address. The compose "
+                f"files also publish {', '.join(undecided)}. List the ports that must be open: "
+                f"{_set(advised)}.{''.join(reasons)} Services reach each other anyway."
             )
 
+    def _index_by_objection(
+        self, name: str, ports: Iterable[compose.PublishedPort]
+    ) -> dict[str, set[port_lists.Port]]:
+        """Group a service's ports by the reason to keep them closed, which may be empty."""
+        spec = self._services[name].source
+        specs = last_update.list_specs(name)
+        closed = {key for one in specs for key in Service(one).published} - self._before
+        by_reason: dict[str, set[port_lists.Port]] = {}
+        for port in ports:
+            kind = databases.find_kind(spec, port.published, port.target)
+            reason = ""
+            if kind and port.protocol == "tcp":
+                reason = f"which looks like {kind}, where anybody could try passwords"
+            elif port.key in closed:
+                reason = "which is closed now"
+            elif port.has_address and port.key not in self._before:
+                reason = f"which its file binds to {port.host_ip}"
+            by_reason.setdefault(reason, set()).add(port.key)
+        return by_reason
+
     def list_warnings(self) -> Iterator[str]:
-        """List the dangers, the ports that open or close, and unused `publicPorts` entries."""
-        yield from self.list_dangers()
-        new = self._safe - self._before - self._named
-        everybody = self._clients if self._is_restricted else "the whole internet"
-        published = set()
+        """List the ports that close or that Azure cannot forward, and unused entries."""
         for (service, protocol), ports in self._groups.items():
             keys = {port.key for port in ports}
-            if protocol != "sctp":
-                published |= keys
-            if opened := keys & new:
-                yield (
-                    f"This update opens {_name(opened)} of {service} to {everybody}. "
-                    f"If that is not intended, {_set(self._safe - opened)}."
-                )
             if closed := keys & self.closing:
                 yield f"This update closes {_name(closed)} of {service} to {self._clients}."
-            if held := keys & self._held:
+            if protocol == "sctp" and port_lists.AUTO in self._entries:
                 yield (
-                    f"The firewall still blocks internet access to {_name(held)} of "
-                    f"{service}, as before the upgrade of azure-swarm. "
-                    f"To allow access, {_set(self._safe | held)}. "
-                    f"To keep it closed without this warning, {_set(self._safe)}."
+                    f"Clients cannot reach {_name(keys)} of {service}: "
+                    "Azure's load balancer forwards only TCP and UDP."
                 )
 
         for entry in self._entries:
             named = port_lists.read_entry(entry)
-            if named and named.isdisjoint(published):
+            if named and named.isdisjoint(self._published):
                 yield (
                     f"The entry {entry} of {wording.spell('publicPorts')} has no effect: "
                     "no service publishes it. "
-                    f"The published ports are {port_lists.format_list(published)}."
+                    f"The published ports are {port_lists.format_list(self._published)}."
                 )
 
     def list_notes(self) -> Iterator[str]:
         """List hints on how to connect to TCP ports that only `publicPorts` keeps closed."""
         for (service, protocol), ports in self._groups.items():
-            closed = [port for port in ports if port.key not in self._open]
+            closed = [port for port in ports if port.key not in self.public]
             closed = [port for port in closed if not port.is_local]
             if closed and protocol == "tcp":
                 keys = {port.key for port in closed}
@@ -163,17 +173,6 @@ class Exposure:
                     f"closed to {self._clients}. "
                     f"To connect, run: {closed[0].make_forward_command(service)}"
                 )
-
-    def _add_if_database(
-        self, service: Service, port: port_lists.Port, target: int
-    ) -> None:
-        protocol, number = port
-        if self._is_restricted:
-            return
-        if protocol != "tcp" or port not in self._open or port in self._named:
-            return
-        if kind := databases.find_kind(service.source, number, target):
-            self._databases.setdefault((service.name, kind), set()).add(port)
 
 
 def _name(ports: Collection[port_lists.Port]) -> str:

@@ -32,11 +32,7 @@ class Forwarding:
     notes: Sequence[str]
     """Messages that explain why hosts receive traffic although their role normally does not."""
     warnings: Sequence[str]
-    """Warnings about ports that may be unreachable, or are public despite the compose file."""
-    held_udp_ports: Sequence[int] = ()
-    """The UDP ports that stay closed only because they were closed in earlier deployments."""
-    is_restricted: bool = False
-    """Whether the load balancer admits only the `client_networks`."""
+    """Warnings about ports that may be unreachable."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -68,39 +64,18 @@ class _Publisher:
 def make_forwarding(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
-    open_ports: Collection[int] = (),
-    public_ports: Sequence[str | int] = (port_lists.AUTO,),
-    closed_udp_ports: Collection[int] = (),
-    *,
-    is_restricted: bool = False,
+    public: Collection[port_lists.Port],
 ) -> Forwarding:
-    """Plan the backend pool, ports and probes that the load balancer needs for the services.
-
-    The ports in `public_ports` are forwarded. If that list contains `auto`, the compose
-    files decide about the other ports, with two exceptions. `open_ports`, the TCP ports
-    that are already forwarded, may have clients and stay open regardless of their bind
-    address. `closed_udp_ports` stay closed.
+    """Plan the backend pool, ports and probes that the load balancer needs for the `public` ports.
 
     Raise a `ComponentError` if the number of TCP ports exceeds Azure's limit.
     """
-    named = port_lists.read_list(public_ports)
-    kept = {("tcp", number) for number in open_ports}
     publishers = []
-    held = set()
     for service in placement.plan_services(models, hosts):
-        ports = []
-        for port in service.file_ports:
-            is_wanted = not port.is_local or port.key in kept
-            is_automatic = is_wanted and port_lists.AUTO in public_ports
-            is_held = port.protocol == "udp" and port.published in closed_udp_ports
-            if port.key in named or (is_automatic and not is_held):
-                ports.append(port)
-            elif is_automatic:
-                held.add(port.published)
-        if ports:
+        if ports := [port for port in service.file_ports if port.key in public]:
             names = [host.name for host in service.suitable]
             publishers.append(_Publisher(service.name, ports, service.number, names))
-    _refuse_too_many(publishers, open_ports)
+    _refuse_too_many(publishers)
     publishers, warnings = _drop_closed_ports(publishers)
 
     role = plans.find_balanced_role(hosts)
@@ -126,17 +101,6 @@ def make_forwarding(
     udp_probes = {}
     for publisher in publishers:
         warnings += _list_unreached(publisher, pool)
-        unnamed = [port for port in publisher.ports if port.key not in named]
-        limited = [port.published for port in unnamed if port.has_address]
-        if limited:
-            clients = "Every client network" if is_restricted else "The whole internet"
-            warnings.append(
-                f"{clients} reaches TCP {name_ports(limited)} of "
-                f"{publisher.name}, despite the bind address in the compose file. "
-                "To close a port, list only the others "
-                f"in {wording.spell('the setting publicPorts')}."
-            )
-
         tcp_ports += publisher.list_ports("tcp")
         if numbers := publisher.list_ports("udp"):
             udp_ports[publisher.name] = numbers
@@ -151,19 +115,13 @@ def make_forwarding(
         udp_probes=udp_probes,
         notes=notes,
         warnings=warnings,
-        held_udp_ports=sorted(held),
-        is_restricted=is_restricted,
     )
 
 
-def _refuse_too_many(
-    publishers: Sequence[_Publisher],
-    open_ports: Collection[int],
-) -> None:
-    """Raise an error if the TCP ports exceed both Azure's limit and the number already open."""
+def _refuse_too_many(publishers: Sequence[_Publisher]) -> None:
     counts = {one.name: len(one.list_ports("tcp")) for one in publishers}
     total = sum(counts.values())
-    if total > max(_MOST_RULES, len(open_ports)):
+    if total > _MOST_RULES:
         widest = max(counts, key=lambda name: counts[name])
         raise inputs.ComponentError(
             f"At most {_MOST_RULES} TCP ports may face the internet, "
@@ -183,12 +141,6 @@ def _drop_closed_ports(
     # Services with few UDP ports come first, so that a large range cannot use up their
     # rules.
     for publisher in sorted(publishers, key=lambda other: len(other.list_ports("udp"))):
-        if sctp := publisher.list_ports("sctp"):
-            warnings.append(
-                f"Clients cannot reach SCTP {name_ports(sctp)} of {publisher.name}: "
-                "Azure's load balancer forwards only TCP and UDP."
-            )
-
         tcp = [port for port in publisher.ports if port.protocol == "tcp"]
         udp = [port for port in publisher.ports if port.protocol == "udp"]
         if len(udp) > max(room, 0):

@@ -4,8 +4,10 @@ import json
 import re
 from collections.abc import Collection, Iterable
 
+lazy from azure_swarm.compose import published_ports
+
 AUTO = "auto"
-"""The `publicPorts` entry that opens each published port unless its compose file restricts it."""
+"""The default of `publicPorts`, which stands for no list: only the ports `OF_SITES` open."""
 
 OF_SITES = (80, 443)
 """The ports that must be open to serve websites and obtain their TLS certificates."""
@@ -49,6 +51,15 @@ def read_entry(entry: object) -> set[Port]:
 def read_list(entries: Iterable[object]) -> set[Port]:
     """Return all ports that a `publicPorts` list names, with ranges expanded."""
     return set().union(*map(read_entry, entries))
+
+
+def select_public(
+    entries: Collection[object], published: Iterable[published_ports.PublishedPort]
+) -> set[Port]:
+    """Return the ports that a `publicPorts` list opens, if a service publishes them."""
+    usual = read_list(OF_SITES if AUTO in entries else ())
+    unbound = {port.key for port in published if not port.has_address}
+    return read_list(entries) | (usual & unbound)
 
 
 def format_list(ports: Iterable[Port]) -> str:

@@ -52,19 +52,17 @@ class FullUpdate:
             exposure.refuse_closed_site_ports(names, before)
         if parsed.routes:
             exposure.refuse_public_authority(parsed.routes, self._sites, self._network)
-        planned = forwarding.make_forwarding(
-            parsed.models,
-            disk_volumes.label_host(parsed.plan),
-            [number for protocol, number in before if protocol == "tcp"],
-            entries,
-            last_update.list_held_udp_ports(f"{self._prefix}net"),
-            is_restricted=bool(self._network.client_networks),
+        is_restricted = bool(self._network.client_networks)
+        exposed = exposure.Exposure(
+            parsed.models, entries, before, is_restricted=is_restricted
         )
-        planned = readiness.postpone_udp_probes(planned, balancer)
-
-        exposed = exposure.Exposure(parsed.models, planned, entries, before)
+        exposed.refuse_undecided()
         for guard in parsed.guards:
             guard.refuse_closed_ports(exposed.closing)
+
+        hosts = disk_volumes.label_host(parsed.plan)
+        planned = forwarding.make_forwarding(parsed.models, hosts, exposed.public)
+        planned = readiness.postpone_udp_probes(planned, balancer)
         for note in (*planned.notes, *exposed.list_notes()):
             notes.report_once(note)
         for warning in (*planned.warnings, *exposed.list_warnings()):

@@ -5,18 +5,12 @@ from typing import Any, NoReturn
 
 import pulumi
 
-from azure_swarm import sites
+from azure_swarm import sites, wording
 from azure_swarm.components import inputs, last_update, stack_hints
 from azure_swarm.components.swarm import applications, swarm_cluster
-from azure_swarm.components.swarm.ports import (
-    exposure,
-    forwarding,
-    port_lists,
-    readiness,
-)
+from azure_swarm.components.swarm.ports import forwarding, port_lists, readiness
 from azure_swarm.components.swarm.releases import running_applications
 from azure_swarm.components.swarm.scopes import full, requirements
-from azure_swarm.engine_api import Service
 from azure_swarm.releases import baselines, record, updates
 
 
@@ -49,11 +43,12 @@ class ApplicationUpdate(full.FullUpdate):
     def plan_ports(
         self, parsed: applications.Applications
     ) -> tuple[forwarding.Forwarding, readiness.Plan]:
-        """Describe the deployed load balancer, and warn of the public databases behind it."""
+        """Describe the deployed load balancer."""
         request = self._update.request
         obstacle = requirements.find_obstacle(
             self._baseline, parsed, request.application
         )
+        obstacle = obstacle or self._find_unlisted_ports()
         if obstacle and request.covers(self._swarm):
             self._refuse(obstacle)
         deployed = forwarding.Forwarding(
@@ -63,20 +58,20 @@ class ApplicationUpdate(full.FullUpdate):
             udp_probes={},
             notes=(),
             warnings=(),
-            held_udp_ports=sorted(
-                last_update.list_held_udp_ports(f"{self._prefix}net")
-            ),
-            is_restricted=bool(self._network.client_networks),
         )
-
-        kept: list[Service] = []
-        for name in sorted(self._deployed):
-            kept += running_applications.index_services(self._prefix + name).values()
-        before = port_lists.read_list(self._baseline.tcp_ports)
-        exposed = exposure.Exposure({}, deployed, self._public_ports, before, kept)
-        for warning in exposed.list_dangers():
-            pulumi.warn(warning)
         return deployed, readiness.Plan()
+
+    def _find_unlisted_ports(self) -> str:
+        """Return the obstacle if ports are open that the settings no longer open."""
+        opened = port_lists.read_list(self._baseline.tcp_ports)
+        for numbers in self._baseline.udp_ports.values():
+            opened |= {("udp", number) for number in numbers}
+        if unlisted := opened - port_lists.read_list(
+            [*self._public_ports, *port_lists.OF_SITES]
+        ):
+            setting = wording.spell("publicPorts")
+            return f"{setting} does not list the open ports {port_lists.format_list(unlisted)}"
+        return ""
 
     def check_hosts(self, names: Sequence[str]) -> None:
         """Refuse a new host. Pulumi updates providers despite `--target`, so they would use it."""

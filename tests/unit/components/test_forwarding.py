@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from azure_swarm import testing
-from azure_swarm.components import cluster, last_update, options
+from azure_swarm.components import cluster, options
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.components.swarm.ports import forwarding
@@ -47,7 +47,8 @@ def write(tmp_path):
 def plan(write):
     def make_forwarding(hosts=_HOSTS, **services):
         model = compose_stack.read_compose_files("app", [write(services)]).model
-        return forwarding.make_forwarding({"app": model}, hosts)
+        public = {port.key for port in model.published if not port.is_local}
+        return forwarding.make_forwarding({"app": model}, hosts, public)
 
     return make_forwarding
 
@@ -59,6 +60,7 @@ def deploy(write):
             "access_options": options.AccessOptions(operator_networks=("10.0.0.0/8",)),
             "hosts": _HOSTS,
             "applications": {"app": write(services)},
+            "public_ports": ["auto", 53, "53/udp", "5353/udp"],
         }
         return testing.deploy(lambda: cluster.Cluster("", args))
 
@@ -83,7 +85,6 @@ def test_the_interface_of_a_manager_with_a_proxy_is_in_the_pool(deploy):
         (make_service(on_host(80), where="node.role != worker"), _MANAGERS),
         (make_service(on_host(80), where="node.hostname == manager-1"), ["manager-1"]),
         (make_service(on_host(53, "udp"), where="node.role == manager"), _MANAGERS),
-        (make_service(on_host(9, "sctp"), where="node.role == manager"), []),
         (make_service(on_host(80), where="node.role == manager", replicas=0), []),
         (make_service(on_host(80), mode="global"), []),
         (make_service("80:80", where="node.role == manager"), []),
@@ -147,11 +148,6 @@ def test_without_workers_managers_get_traffic_without_a_note(plan):
             "Add the constraint 'node.role == worker' or 'node.role == manager'.",
         ),
         (
-            make_service("132:132/sctp"),
-            "Clients cannot reach SCTP port 132 of app_a: Azure's load balancer forwards "
-            "only TCP and UDP.",
-        ),
-        (
             make_service(on_host(53, "udp"), "80:80", where="node.role == worker"),
             "Some clients cannot reach UDP port 53 of app_a. "
             "Azure cannot probe UDP, so it also sends traffic to hosts without a task. "
@@ -185,20 +181,6 @@ def test_a_udp_port_follows_a_tcp_port_of_its_service_in_the_same_mode(plan):
     )
 
     assert planned.udp_probes == {443: 443, 1194: 8443}
-
-
-@pytest.mark.parametrize(
-    ("port", "opened"),
-    [
-        ("127.0.0.1:514:514/udp", {}),
-        ("[::1]:514:514/udp", {}),
-        ("0.0.0.0:514:514/udp", {"app_logs": [514]}),
-        ({**on_host(514, "udp"), "host_ip": "10.0.0.4"}, {}),
-        ({**on_host(514, "udp"), "host_ip": "0.0.0.0"}, {"app_logs": [514]}),
-    ],
-)
-def test_a_udp_port_with_an_address_stays_closed(plan, port, opened):
-    assert plan(logs=make_service(port)).udp_ports == opened
 
 
 def test_a_udp_port_of_two_services_follows_neither(plan):
@@ -266,44 +248,9 @@ def test_a_tcp_port_on_a_loopback_address_stays_closed(plan, port):
     assert (planned.tcp_ports, planned.pool, planned.warnings) == ([], _WORKERS, [])
 
 
-def test_a_tcp_port_on_another_address_is_open_with_a_warning(plan):
-    planned = plan(db=make_service("10.0.0.4:5432:5432", "0.0.0.0:80:80"))
-
-    assert planned.tcp_ports == [80, 5432]
-    assert planned.warnings == [
-        "The whole internet reaches TCP port 5432 of app_db, "
-        "despite the bind address in the compose file. "
-        "To close a port, list only the others in the setting publicPorts."
-    ]
-
-
 def test_a_closed_port_is_no_probe_of_a_udp_port(plan):
     assert plan(dns=make_service("127.0.0.1:53:53", "53:53/udp")).udp_probes == {}
 
 
 def test_closed_ports_alone_need_no_load_balancer(deploy):
     assert deploy(db=make_service("127.0.0.1:5432:5432")).all(_BALANCER) == []
-
-
-@pytest.mark.parametrize(
-    ("rules", "ports"),
-    [([], [80]), (["tcp-80", "udp-5432"], [80]), (["tcp-5432"], [80, 5432])],
-)
-def test_a_loopback_port_is_open_only_if_it_has_a_rule_already(
-    write, monkeypatch, rules, ports
-):
-    monkeypatch.setattr(last_update, "list_balancing_rules", {"edge-lb": rules}.get)
-    args: cluster.ClusterArgs = {
-        "access_options": options.AccessOptions(operator_networks=("10.0.0.0/8",)),
-        "applications": {
-            "app": write({"a": make_service("80:80", "127.0.0.1:5432:5432")})
-        },
-    }
-    clusters = []
-
-    deployed = testing.deploy(lambda: clusters.append(cluster.Cluster("", args)))
-
-    balanced = deployed.one(_BALANCER).inputs["loadBalancingRules"]
-    assert [rule["frontendPort"] for rule in balanced] == ports
-    assert list(clusters[0].network.open_ports) == ports
-    assert list(clusters[0].urls) == [f"app_a:{port}" for port in ports]

@@ -43,6 +43,7 @@ def deploy(tmp_path):
             "network_options": azure_swarm.NetworkOptions(**network),
             "site_options": azure_swarm.SiteOptions(**sites or {}),
             "applications": {"shop": str(tmp_path / "compose.yaml")},
+            "public_ports": [80, 81, 443, 6379, "53/udp"],
             **more,
         }
         return testing.deploy(lambda: azure_swarm.Cluster("", args).export())
@@ -85,17 +86,17 @@ def test_only_the_client_networks_reach_the_open_ports(deploy, network, rule):
 
 
 @pytest.mark.parametrize(
-    ("network", "count"),
-    [(_PRIVATE, 0), (_PARTNER, 0), ({}, 4), ({"client_networks": ["0.0.0.0/0"]}, 4)],
+    ("network", "clients"),
+    [
+        (_PRIVATE, "the client networks"),
+        (_PARTNER, "the client networks"),
+        ({}, "the internet"),
+        ({"client_networks": ["0.0.0.0/0"]}, "the internet"),
+    ],
 )
-def test_warnings_name_the_internet_only_if_it_is_admitted(
-    deploy, warnings, network, count
-):
-    deploy(network)
-
-    assert "This update opens TCP ports 80, 81 of shop_page to the " in str(warnings)
-    # One warning for each protocol of the page, the bind address, and the database.
-    assert sum("whole internet" in text for text in warnings) == count
+def test_a_refusal_names_the_internet_only_if_it_is_admitted(deploy, network, clients):
+    with pytest.raises(azure_swarm.ComponentError, match=f"can be open to {clients},"):
+        deploy(network, public_ports=None)
 
 
 @pytest.mark.parametrize(("network", "count"), [(_PRIVATE, 0), ({}, 2)])

@@ -66,6 +66,10 @@ def list_rules(deployed):
     ]
 
 
+def read_advice(refusal):
+    return yaml.safe_load(re.search(r"set '(.*)'", refusal)[1])["publicPorts"]
+
+
 def list_admitted(deployed):
     return [
         f"{rule['protocol'].lower()}-{port}"
@@ -106,64 +110,94 @@ def test_a_list_that_closes_the_last_port_keeps_the_load_balancer(
 
 def test_the_setting_changes_no_service(make_program):
     closed = testing.deploy(make_program(public_ports=[])).all("swarm:index:Service")
-    opened = testing.deploy(make_program()).all("swarm:index:Service")
+    opened = testing.deploy(make_program(public_ports=[80, 15432])).all(
+        "swarm:index:Service"
+    )
 
     assert [one.inputs for one in closed] == [one.inputs for one in opened]
 
 
-def test_auto_adds_the_ports_that_the_files_do_not_keep_closed(make_program):
+def test_auto_adds_the_ports_of_sites_to_a_list(make_program):
     program = make_program({"web": _SERVICES["web"]}, public_ports=["auto", 8000])
 
     assert list_rules(testing.deploy(program)) == ["tcp-80", "tcp-8000"]
 
 
-def test_without_the_setting_each_new_port_has_a_warning(make_program, said):
-    testing.deploy(make_program())
+@pytest.mark.parametrize("more", [{}, {"public_ports": ["auto"]}])
+@pytest.mark.parametrize(
+    ("ports", "opened"),
+    [
+        (["80:80", "0.0.0.0:443:443"], ["tcp-80", "tcp-443"]),
+        (["443:443", "127.0.0.1:80:80"], ["tcp-443"]),
+        (["127.0.0.1:5432:5432", "[::1]:514:514/udp"], []),
+    ],
+)
+def test_without_a_list_only_80_and_443_open(make_program, said, more, ports, opened):
+    deployed = testing.deploy(
+        make_program({"a": {"image": "a", "ports": ports}}, **more)
+    )
 
-    assert [line for line in said if "This update" in line] == [
-        "DANGER: This update opens TCP port 15432 of app_db, which looks like "
-        "PostgreSQL, to the whole internet. Anybody can try passwords there, and other "
-        "services do not need the port. To keep it closed, set "
-        """'publicPorts: [80, "40000-40002", "53/udp"]'. """
-        "If it must be public, add it to that list.",
-        "This update opens UDP port 53 of app_dns to the whole internet. "
-        "If that is not intended, set 'publicPorts: [80, \"40000-40002\"]'.",
-        "This update opens TCP ports 40000, 40001, 40002 of app_dns to the whole internet. "
-        "If that is not intended, set 'publicPorts: [80, \"53/udp\"]'.",
-        "This update opens TCP port 80 of app_web to the whole internet. "
-        'If that is not intended, set \'publicPorts: ["40000-40002", "53/udp"]\'.',
-    ]
-
-
-def test_the_line_in_a_warning_closes_all_databases(make_program, said):
-    services = {
-        "cache": {"image": "docker.io/bitnami/redis:8", "ports": ["7000:7001"]},
-        "sql": {"image": "mcr.microsoft.com/mssql/server", "ports": ["7002:7003"]},
-        "page": {"image": "mongo-express", "ports": ["8081:8081"]},
-    }
-    testing.deploy(make_program(services))
-    line = re.search(r"DANGER.*set '(.*)'", "\n".join(said))[1]
-    entries = yaml.safe_load(line)["publicPorts"]
-
-    deployed = testing.deploy(make_program(services, public_ports=entries))
-
-    assert list_rules(deployed) == ["tcp-8081"]
+    assert list_rules(deployed) == opened
+    assert sorted(list_admitted(deployed)) == sorted(opened)
+    assert not [line for line in said if "This update" in line]
 
 
-def test_only_a_database_has_a_warning_once_its_port_is_open(
-    make_program, said, monkeypatch
+def test_without_a_list_other_ports_are_refused_with_a_list_that_works(make_program):
+    refusal = samples.refusal_of(make_program())
+
+    assert refusal == (
+        "Without the setting publicPorts, only TCP ports 80 and 443 can be open to the internet, "
+        "and only without a bind address. The compose files also publish TCP port 15432 of "
+        "app_db, UDP port 53 of app_dns, TCP ports 40000, 40001, 40002 of app_dns. List the ports "
+        """that must be open: set 'publicPorts: [80, "40000-40002", "53/udp"]'. That list """
+        "leaves out TCP port 15432 of app_db, which looks like PostgreSQL, where anybody could "
+        "try passwords. Services reach each other anyway."
+    )
+    deployed = testing.deploy(make_program(public_ports=read_advice(refusal)))
+    assert len(list_rules(deployed)) == 5
+
+
+@pytest.mark.parametrize(
+    ("service", "rules", "advice"),
+    [
+        ({"image": "docker.io/bitnami/redis:8", "ports": ["7000:7001"]}, [], []),
+        ({"image": "mongo-express", "ports": ["8081:8081"]}, [], [8081]),
+        ({"image": "a", "ports": ["443:443/udp"]}, [], ["443/udp"]),
+        ({"image": "a", "ports": ["10.0.0.4:80:80"]}, [], []),
+        ({"image": "a", "ports": ["10.0.0.4:514:514/udp"]}, [], []),
+        ({"image": "a", "ports": ["10.0.0.4:80:80"]}, ["tcp-80"], [80]),
+        ({"image": "a", "ports": ["127.0.0.1:8080:80"]}, ["tcp-8080"], [8080]),
+        ({"image": "a", "ports": ["127.0.0.1:5432:5432"]}, ["tcp-5432"], []),
+    ],
+)
+def test_the_advice_keeps_open_ports_open_unless_they_are_a_databases(
+    make_program, monkeypatch, service, rules, advice
 ):
-    rules = ["tcp-80", "tcp-15432"]
     monkeypatch.setattr(last_update, "list_balancing_rules", lambda _: rules)
-    web = {"image": "nginx", "ports": ["80:80"]}
 
-    deployed = testing.deploy(make_program({"db": _SERVICES["db"], "web": web}))
+    assert read_advice(samples.refusal_of(make_program({"a": service}))) == advice
 
-    assert list_rules(deployed) == rules
+
+def test_the_advice_opens_no_port_that_a_deployed_service_has_closed(
+    make_program, monkeypatch
+):
+    """Releases before 0.2.0 left UDP ports closed, and later ones held them closed."""
+    ports = [{"Protocol": "udp", "PublishedPort": 53.0}]
+    spec = {"TaskTemplate": {}, "EndpointSpec": {"Ports": ports}}
+    monkeypatch.setattr(last_update, "list_specs", lambda _: [spec])
+
+    refusal = samples.refusal_of(make_program({"dns": _SERVICES["dns"]}))
+
+    assert read_advice(refusal) == ["40000-40002"]
+    assert "leaves out UDP port 53 of app_dns, which is closed now" in refusal
+
+
+def test_an_sctp_port_has_only_a_warning(make_program, said):
+    testing.deploy(make_program({"a": {"image": "a", "ports": ["132:132/sctp"]}}))
+
     assert said == [
-        "DANGER: The whole internet reaches TCP port 15432 of app_db, which looks like "
-        "PostgreSQL. Anybody can try passwords there, and other services do not need the "
-        "port. To close it, set 'publicPorts: [80]'. If it must be public, add it to that list."
+        "Clients cannot reach SCTP port 132 of app_a: Azure's load balancer forwards only TCP "
+        "and UDP."
     ]
 
 
@@ -220,33 +254,18 @@ def test_a_setting_that_closes_a_port_of_sites_is_refused_with_its_file():
     )
 
 
-def test_the_advice_for_a_held_port_names_no_new_database(
-    make_program, said, monkeypatch
-):
-    monkeypatch.setattr(last_update, "list_held_udp_ports", lambda *_: {53})
-
-    testing.deploy(make_program())
-
-    (warning,) = [line for line in said if "access to UDP port 53" in line]
-    assert re.findall(r"'publicPorts: (.*?)'", warning) == [
-        '[80, "40000-40002", "53/udp"]',
-        '[80, "40000-40002"]',
-    ]
-
-
-def test_the_advice_keeps_the_ports_of_sites_open(make_program, said):
+def test_the_advice_keeps_the_ports_of_sites_open(make_program):
     sites = built_in.SiteOptions(sites=True)
 
-    testing.deploy(make_program({"db": _SERVICES["db"]}, site_options=sites))
+    program = make_program({"db": _SERVICES["db"]}, site_options=sites)
 
-    (warning,) = [line for line in said if "This update" in line]
-    assert "set 'publicPorts: [80, 443]'." in warning
+    assert read_advice(samples.refusal_of(program)) == [80, 443]
 
 
 def test_more_tcp_ports_than_azure_forwards_are_refused(make_program):
     services = {"ftp": {"image": "a", "ports": ["21:21", "40000-40299:40000-40299"]}}
 
-    refusal = samples.refusal_of(make_program(services))
+    refusal = samples.refusal_of(make_program(services, public_ports=["1-50000"]))
     fewer = testing.deploy(make_program(services, public_ports=["40000-40299"]))
 
     assert refusal == (
@@ -256,14 +275,6 @@ def test_more_tcp_ports_than_azure_forwards_are_refused(make_program):
         "Publish fewer, or list fewer in the setting publicPorts."
     )
     assert len(list_rules(fewer)) == 300
-
-
-def test_too_many_ports_are_not_refused_if_they_are_open(make_program, monkeypatch):
-    rules = [f"tcp-{port}" for port in range(40000, 40301)]
-    monkeypatch.setattr(last_update, "list_balancing_rules", lambda _: rules)
-    services = {"ftp": {"image": "a", "ports": ["40000-40300:40000-40300"]}}
-
-    assert list_rules(testing.deploy(make_program(services))) == rules
 
 
 @pytest.mark.parametrize("seed", range(20))
@@ -276,7 +287,7 @@ def test_a_written_list_names_the_same_ports(seed):
     assert port_lists.read_list(entries) == ports
 
 
-@pytest.mark.parametrize(("entries", "count"), [(["auto"], 1), ([80], 0), ([15432], 1)])
+@pytest.mark.parametrize(("entries", "count"), [([80], 0), ([15432], 1)])
 def test_the_policy_reports_a_database_that_is_open(make_program, entries, count):
     resources = testing.deploy(make_program(public_ports=entries)).resources
 
@@ -296,7 +307,9 @@ def test_an_open_database_fails_no_stack_that_passed_the_policy(tmp_path, capsys
     file.write_text(yaml.safe_dump({"services": {"cache": service}}))
     change = f'applications=["app={file}"]'
 
-    code = command_line.main(["policy", "--stack", "test", change])
+    code = command_line.main(
+        ["policy", "--stack", "test", change, "publicPorts=[6379]"]
+    )
 
     assert capsys.readouterr().out.startswith("[no-databases-on-the-internet] Close")
     assert code == 0

@@ -1,4 +1,4 @@
-# warned: services.traefik.ports publishes port 8099 on every IP address of the nodes, because a swarm cannot bind to a single address. On Azure, such a port is closed to the internet, unless it is open already or in the setting publicPorts. To connect, run './azure-swarm forward --service traefik --port 8099'.
+# warned: services.traefik.ports publishes port 8099 on every IP address of the nodes, because a swarm cannot bind to a single address. On Azure, such a port is closed to the internet, unless it is in the setting publicPorts. To connect, run './azure-swarm forward --service traefik --port 8099'.
 # environment: DOMAIN=example.com EMAIL=ops@example.com HASHED=admin:$apr1$x$y USERNAME=admin
 # A reverse proxy that is configured by labels.
 version: "3.9"

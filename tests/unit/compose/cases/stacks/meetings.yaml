@@ -3,7 +3,7 @@
 # warned: services.web.environment passes on variables that are not set: ENABLE_AUTH, ENABLE_GUESTS, XMPP_DOMAIN, TZ.
 # warned: services.prosody.expose has no effect: services on one network reach each other on every port.
 # warned: services.prosody.environment passes on variables that are not set: ENABLE_AUTH, ENABLE_GUESTS, XMPP_DOMAIN, TZ.
-# warned: services.jvb.ports publishes port 8081 on every IP address of the nodes, because a swarm cannot bind to a single address. On Azure, such a port is closed to the internet, unless it is open already or in the setting publicPorts. To connect, run './azure-swarm forward --service jvb --port 8081:8080'.
+# warned: services.jvb.ports publishes port 8081 on every IP address of the nodes, because a swarm cannot bind to a single address. On Azure, such a port is closed to the internet, unless it is in the setting publicPorts. To connect, run './azure-swarm forward --service jvb --port 8081:8080'.
 # warned: services.jvb.environment passes on variables that are not set: ENABLE_AUTH, ENABLE_GUESTS, XMPP_DOMAIN, TZ.
 # environment: PUBLIC_URL=https://meet.example.com
 # A video conference server: a long list of variables without values, network aliases, UDP ports.
