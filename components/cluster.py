@@ -184,7 +184,7 @@ class ClusterArgs(ClusterInputs, compose_stack.ImageInputs):
     """
     allow_outside: NotRequired[bool]
     """Whether a compose file may refer to paths outside its own directory; default no."""
-    stack_lock: NotRequired[bool]
+    stack_lock: NotRequired[inputs.Internal[bool]]
     """Whether `protect` also adds a `StackLock` that blocks `destroy`; default yes.
 
     Turn it off if the program declares its own `StackLock`.
@@ -316,7 +316,14 @@ class Cluster(pulumi.ComponentResource):
         self._create_lock(declared, order, new_paths)
         # Pulumi replaces a dependency on a component with dependencies on these resources.
         self._childResources.update(declared)
-        self.register_outputs({})
+        self.register_outputs(
+            {
+                "urls": self.urls,
+                "nodes": self.swarm.members,
+                "registry": self.registry.server,
+                "resourceGroupName": self.network.place.group_name,
+            }
+        )
 
     @property
     def specs(self) -> list[ApiObject]:
@@ -448,7 +455,7 @@ class Cluster(pulumi.ComponentResource):
             ),
         )
         if args.get("require_digests"):
-            parsed.refuse_tags()
+            applications.refuse_tags(parsed.models)
         parsed.check_fit(self._network_options)
         return parsed
 
@@ -685,16 +692,12 @@ class Cluster(pulumi.ComponentResource):
         stacks: dict[str, compose_stack.ComposeStack] = {}
         for application, used in order.items():
             name = f"{self._prefix}{application}"
-            files = self._applications.files[application]
-            examples = files.example_secrets
-            secrets = compose_stack.create_random_secrets(name, examples, self._opts)
             args: compose_stack.ComposeStackArgs = {
                 **inputs.select(compose_stack.ServiceInputs, self._args),
                 **inputs.select(compose_stack.ImageInputs, self._args),
                 "cluster": self.swarm,
-                "model": files.model,
+                "model": self._applications.models[application],
                 "registry": self.registry,
-                "secrets": secrets,
                 "external_from": [stacks[other] for other in used],
                 "networks": self.sites.networks if self.sites else {},
                 "after": self._scope.list_before_services(self.disk),

@@ -46,6 +46,9 @@ OrOutput: TypeAlias = _Plain | pulumi.Output[_Plain]  # noqa: UP040
 The program must know at once whether an option is set, so an output always counts as set.
 """
 
+Internal: TypeAlias = Annotated[_Plain, lambda _value: None]  # noqa: UP040
+"""An input that only our own components and program pass, so the reference omits it."""
+
 
 class Hidden(str):
     """A sensitive string whose `repr` is redacted, so that error messages do not show it."""

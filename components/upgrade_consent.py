@@ -8,7 +8,6 @@ import pulumi
 
 from azure_swarm import compose, program_runs, wording
 from azure_swarm.components import inputs, last_update, stack_hints, validators
-from azure_swarm.engine_api import Service
 from azure_swarm.migrations import older_defaults
 
 _SETTING = "defaultsVersion"
@@ -40,33 +39,34 @@ def refuse_removed(version: int) -> None:
         )
 
 
-def require_for_aliases(
+def require_same_reading(
     project: compose.Project, model: compose.StackSpec, version: int
 ) -> None:
-    """Refuse the restarts for container names, for which `read_compose_files` needs consent.
+    """Refuse what `read_compose_files` would change in a stack whose swarm needs no consent.
 
     A program may have passed 3 to its swarm, but not to that function.
     """
     refuse_removed(version)
-    restarting = [
-        spec["Name"]
-        for key, spec in model.services.items()
-        if (alias := project.services.get(key, {}).get("container_name"))
-        for deployed in last_update.list_specs(spec["Name"])
-        if alias in Service(spec).aliases - Service(deployed).aliases
-    ]
-    if version or not restarting:
+    state = last_update.read_by_urn()
+    if older_defaults.may_be_deployed(state) or not older_defaults.is_first_update(
+        state
+    ):
         return
-    if older_defaults.is_first_update(last_update.read_by_urn()):
-        advice = _advise()
+    owner = f"ComposeStack '{project.stack}'"
+    if changed := older_defaults.list_overridden(project, last_update.list_specs):
+        raise inputs.ComponentError(
+            f"{owner}: the program's variables now override an env_file, which would change "
+            f"{', '.join(changed)}. To keep a deployed value, stop passing that variable. To "
+            "accept the program's value, add NAME: ${NAME} to the service's environment."
+        )
+    restarting = older_defaults.list_renamed(project, model, last_update.list_specs)
+    if restarting and not version:
+        advice = "replace container_name with an entry in the aliases of its network"
         if wording.find_own_runtime() == "python":
-            advice = (
-                f"To agree, pass defaults_version={_CONSENT} to read_compose_files, and "
-                "repeat the update."
-            )
-        _refuse(
-            "A container_name now resolves, which restarts these services once: "
-            f"{', '.join(restarting)}. {advice}"
+            advice = f"pass defaults_version={_CONSENT} to read_compose_files"
+        raise inputs.ComponentError(
+            f"{owner}: a container_name now resolves, which restarts these services once: "
+            f"{', '.join(restarting)}. To agree, {advice}. Otherwise, remove container_name."
         )
 
 

@@ -25,7 +25,7 @@ _REVISED_ADVICE = "run 'azure-swarm doctor' to see how to enlarge the disk"
 
 def create(settings: Settings, deployed: cluster.Cluster) -> compose_stack.ComposeStack:
     """Declare the `monitoring` application, and warn if new rules restart it."""
-    model = _read_monitoring(deployed, settings.cluster["defaults_version"]).model
+    model = _read_monitoring(deployed).model
     _explain_new_rules(deployed)
     args: compose_stack.ComposeStackArgs = {
         "cluster": deployed.swarm,
@@ -72,9 +72,7 @@ def _gather_monitoring() -> pathlib.Path:
     return folder
 
 
-def _read_monitoring(
-    deployed: cluster.Cluster, consent: int
-) -> compose_stack.ComposeFiles:
+def _read_monitoring(deployed: cluster.Cluster) -> compose_stack.ComposeFiles:
     """Read the monitoring compose files, with the rules that are not in the image."""
     folder = _gather_monitoring()
     files = [f"{folder}/compose.yaml"]
@@ -95,6 +93,4 @@ def _read_monitoring(
         groups += yaml.safe_load(text)["groups"]
     files.append(str(find("jobs.yaml")))
     variables = {"ALERTS": yaml.safe_dump({"groups": groups})}
-    return compose_stack.read_compose_files(
-        MONITORING, files, variables, defaults_version=consent
-    )
+    return compose_stack.read_compose_files(MONITORING, files, variables)

@@ -88,6 +88,8 @@ def _make_table(what: str, body: Sequence[ast.stmt]) -> Iterator[str]:
             assert isinstance(text.value, ast.Constant), (
                 f"{field.target.id} needs a docstring."
             )
+            if "inputs.Internal[" in ast.unparse(field.annotation):
+                continue
             optional = (
                 what == "output"
                 or field.value is not None

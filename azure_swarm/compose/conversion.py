@@ -129,6 +129,16 @@ class StackSpec:
         default_factory=ImageVolumes, compare=False
     )
     """Empty until a deployment reads the images."""
+    sample_secrets: frozenset[str] = frozenset()
+    """The secrets whose file (`*.example`) is a template rather than a real value."""
+    written_deploy: dict[str, Any] = dataclasses.field(
+        default_factory=dict, compare=False
+    )
+    """The `deploy` section of each service, which shows what a default must not override."""
+    written_checks: dict[str, Any] = dataclasses.field(
+        default_factory=dict, compare=False, repr=False
+    )
+    """The `Healthcheck` of each service before a deployment applies its defaults."""
     check_command: str = dataclasses.field(default="", compare=False)
     """The command that lists the notices, if a deployment has found one that can."""
 
@@ -183,11 +193,17 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
         published += published_ports.list_ports(name, service, "published")
 
     specs = {name: service_specs.make_service(project, name) for name in services}
+    secrets = _make_files(project, "secrets")
+    samples = [
+        key
+        for key in secrets
+        if str(project.secrets[key].get("file", "")).endswith(".example")
+    ]
     spec = StackSpec(
         services=specs,
         networks=_make_networks(project),
         configs=_make_files(project, "configs"),
-        secrets=_make_files(project, "secrets"),
+        secrets=secrets,
         volumes=_make_volumes(project),
         builds={name: _make_build(project, name) for name in sorted(built)},
         built_by=built_by,
@@ -200,6 +216,9 @@ def convert(project: model.Project, engine: int | None = None) -> StackSpec:
         name=project.stack,
         env_entries=project.list_env_entries(),
         files=[document.file for document in project.files],
+        sample_secrets=frozenset(samples),
+        written_deploy={name: services[name].get("deploy", {}) for name in services},
+        written_checks={name: Service(specs[name]).health_check for name in services},
     )
     for error in list_invalid_names(project):
         raise error

@@ -10,15 +10,9 @@ from typing import Any
 from azure_swarm import compose
 from azure_swarm.compose import env_files, loader, scalars
 from azure_swarm.engine_api import ApiObject
-from azure_swarm.migrations import format_4
 from azure_swarm.releases import record
 
 _Deployed = Callable[[str], Sequence[ApiObject]]
-
-
-def is_older(stored: record.Record) -> bool:
-    """True if a record has services, and a version that hid the variables deployed them last."""
-    return bool(stored.list_known()) and format_4.is_before_0_6(stored.deployed_with)
 
 
 def list_changing(

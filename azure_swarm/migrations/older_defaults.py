@@ -8,8 +8,11 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
+from azure_swarm.engine_api import Service
 from azure_swarm.migrations import format_4
 from azure_swarm.releases import storage, versions
+lazy from azure_swarm import compose
+lazy from azure_swarm.compose import data_folders
 
 CURRENT = 3
 """The value of the setting that stands for today's behaviour."""
@@ -40,6 +43,38 @@ def is_first_update(resources: Resources) -> bool:
     ]
     releases = [record.get("deployed_with", "") for record in records]
     return not releases or any(map(format_4.is_before_0_6, releases))
+
+
+def list_overridden(
+    project: compose.Project, deployed: data_folders.Deployed
+) -> list[str]:
+    """List the deployed entries of env files that the program's variables would change.
+
+    Only `Cluster` used to let variables override these files.
+    """
+    variables = project.given.environment
+    return [
+        f"{name} of service '{use.service}'"
+        for use in project.env_uses
+        for spec in deployed(f"{project.stack}_{use.service}")
+        for name in use.list_supplied()
+        if name in variables
+        if project.outputs.get(name, variables[name]) != use.values[name]
+        if f"{name}={use.values[name]}" in Service(spec).environment
+    ]
+
+
+def list_renamed(
+    project: compose.Project, model: compose.StackSpec, deployed: data_folders.Deployed
+) -> list[str]:
+    """List the deployed services that would gain their `container_name` as an alias."""
+    return [
+        spec["Name"]
+        for key, spec in model.services.items()
+        if (alias := project.services.get(key, {}).get("container_name"))
+        for running in deployed(spec["Name"])
+        if alias in Service(spec).aliases - Service(running).aliases
+    ]
 
 
 def find_reusable(

@@ -129,7 +129,7 @@ class ContainerHostArgs(TypedDict):
     """
     compress_user_data: NotRequired[bool]
     """Whether a new VM gets its cloud-config in gzip format, for faster updates; default no."""
-    has_same_settings: NotRequired[bool]
+    has_same_settings: NotRequired[inputs.Internal[bool]]
     """Whether `Cluster` knows that the VM's settings are unchanged; default no.
 
     A VM without a record of what a transform or Azure Policy overrode is then not replaced.
@@ -152,6 +152,8 @@ class ContainerHost(pulumi.ComponentResource):
     """The availability zone; empty for none."""
     docker_version: str
     """The version that Docker's engine must have; empty for any."""
+    host_options: options.HostOptions
+    """The VM image, OS disk, Docker version and upgrade options."""
     boot_config: Mapping[str, str] | None
     """The hashes of the user's cloud-config sections that apply only when a host is created.
 
@@ -254,6 +256,7 @@ class ContainerHost(pulumi.ComponentResource):
         self.size = size
         self.ingress = args.get("ingress")
         self.docker_version = host_options.docker_version
+        self.host_options = host_options
         self.boot_config = spec.boot_config or None
         self.platform = os.environ.get(_PLATFORM, "")
         if not self.platform:

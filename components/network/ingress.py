@@ -59,7 +59,7 @@ class IngressArgs(TypedDict):
     Clients outside that subnet need the network's `client_networks`. By default, the IP address
     is public, or Azure chooses a private one if the network has `private_load_balancer`.
     """
-    idle: NotRequired[bool]
+    idle: NotRequired[inputs.Internal[bool]]
     """Whether the load balancer may exist without ports, to keep its IP address; default no."""
     protect: NotRequired[bool]
     """Whether the IP address is protected from deletion; default no.

@@ -50,7 +50,7 @@ class ClusterNetworkArgs(TypedDict):
     """TCP ports to open between hosts, in addition to the swarm's own ports; default none."""
     defaults_version: NotRequired[Annotated[int, upgrade_consent.check_version]]
     """Has no effect on the network. 1 and 2 are refused."""
-    refusal: NotRequired[inputs.InputError]
+    refusal: NotRequired[inputs.Internal[inputs.InputError]]
     """A validation error to raise before the network is created or updated; default none.
 
     If the environment is already deployed with the same invalid inputs, it is only a warning.

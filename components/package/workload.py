@@ -6,9 +6,7 @@ from typing import Annotated, Any, TypedDict
 
 import pulumi
 
-from azure_swarm.arm import images
 from azure_swarm.components import inputs, validators
-from azure_swarm.components.host import plans
 from azure_swarm.components.package import component, infrastructure, outputs
 from azure_swarm.components.swarm import applications, compose_stack, swarm_cluster
 
@@ -43,20 +41,17 @@ class Swarm(component.Component):
     ) -> None:
         super().__init__(name, {}, opts)
         self.network = args.managers[0].args.network
-        self.defaults_version = args.swarm_inputs.get("defaults_version", 0)
-        self.hosts = [*args.managers, *args.workers]
-        self.plan = [_make_plan(host, "manager") for host in args.managers]
-        self.plan += [_make_plan(host, "worker") for host in args.workers]
+        hosts = [*args.managers, *args.workers]
 
         ingress = self.network.ingress
-        entries = [host for host in self.hosts if not host.args.standby]
+        entries = [host for host in hosts if not host.args.standby]
         if ingress is not None and all(host.args.drained for host in entries):
             raise inputs.ComponentError(
                 f"Swarm '{name}': at least one host must receive the load balancer's "
                 "traffic; got only hosts that are drained or on standby."
             )
 
-        named = {host.inner.host_name: host for host in self.hosts}
+        named = {host.inner.host_name: host for host in hosts}
         addresses = self.network.args.network_options
         swarm_args: swarm_cluster.SwarmClusterArgs = {
             **args.swarm_inputs,  # type: ignore[typeddict-item]
@@ -70,14 +65,6 @@ class Swarm(component.Component):
         }
         self.inner = swarm_cluster.SwarmCluster(name, swarm_args, self._child)
         self.outputs = outputs.describe_swarm(self.inner)
-
-    def find_engine(self) -> int | None:
-        """Return the oldest major Docker Engine version among the hosts, or None if unknown."""
-        versions = []
-        for host in self.hosts:
-            own = host.args.host_options
-            versions.append(images.find_engine(own.host_image, own.docker_version))
-        return min(filter(None, versions), default=None)
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -97,6 +84,8 @@ class ApplicationArgs(inputs.Options):
     """Values for the variables in the compose files. A value may be a secret or an output."""
     secrets: dict[str, pulumi.Input[str]] = dataclasses.field(default_factory=dict)
     """Values for the application's secrets, keyed by name. They replace the secrets' files."""
+    env_files: dict[str, str] = dataclasses.field(default_factory=dict)
+    """The contents of `.env` and of each `env_file`, by path. They replace the local files."""
     registry_accounts: _Accounts = dataclasses.field(default_factory=dict)
     """Credentials for other registries, as user:password, keyed by server."""
     compose_allow_outside: bool = False
@@ -131,23 +120,17 @@ class Application(component.Component):
             args.compose_files,
             args.variables,
             allow_outside=args.compose_allow_outside,
-            engine=args.swarm.find_engine(),
+            engine=args.swarm.inner.engine,
             secrets=args.secrets,
-            defaults_version=args.swarm.defaults_version,
+            env_files=args.env_files,
         )
 
         models = {name: files.model}
-        ports = applications.list_published_ports(models)
-        alone = applications.Applications(
-            files={name: files},
-            models=models,
-            plan=args.swarm.plan,
-            on_disk={},
-            ports=ports,
-            missing_disk="deploy it with an Environment, which has one",
-        )
-        alone.check_fit(network.network_options)
-        alone.refuse_unknown_digests(args.service_inputs.get("image_digests", {}), "")
+        applications.list_published_ports(models)
+        advice = "deploy it with an Environment, which has one"
+        args.swarm.inner.check_fit(models, advice)
+        digests = args.service_inputs.get("image_digests", {})
+        applications.refuse_unknown_digests(models, digests, "")
         for port in files.model.published:
             is_tcp = port.protocol == "tcp"
             if port.published not in (network.ports if is_tcp else network.udp_ports):
@@ -157,27 +140,14 @@ class Application(component.Component):
                     self,
                 )
 
-        examples = files.example_secrets
-        random = compose_stack.create_random_secrets(name, examples, self._child)
         stack_args: compose_stack.ComposeStackArgs = {
             **args.service_inputs,  # type: ignore[typeddict-item]
             "cluster": args.swarm.inner,
             "model": files.model,
-            "secrets": {**args.secrets, **random},
+            "secrets": args.secrets,
             "registry_accounts": args.registry_accounts,
         }
         if args.registry is not None:
             stack_args["registry"] = args.registry.inner
         stack = compose_stack.ComposeStack(name, stack_args, self._child)
         self.outputs = {"images": stack.images}
-
-
-def _make_plan(host: infrastructure.Host, role: str) -> plans.HostPlan:
-    return plans.HostPlan(
-        host.pulumi_resource_name,
-        role,
-        host.args.size,
-        host.args.labels,
-        host.args.zone,
-        host.args.drained,
-    )

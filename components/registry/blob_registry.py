@@ -44,7 +44,7 @@ class BlobRegistryArgs(TypedDict):
     """Whether the image storage is zone-redundant, which is fixed at creation; default no."""
     protect: NotRequired[bool]
     """Whether the images are protected from `destroy`; default no."""
-    has_same_settings: NotRequired[bool]
+    has_same_settings: NotRequired[inputs.Internal[bool]]
     """The input of the registry's `ContainerHost`; default no."""
 
 

@@ -21,13 +21,7 @@ from azure_swarm.components.swarm.loading import (
     loader,
     moved_settings,
 )
-from azure_swarm.components.swarm.services import (
-    log_retention,
-    rollout_speed,
-    schedules,
-    start_periods,
-    update_order,
-)
+from azure_swarm.components.swarm.services import schedules
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.components.swarm.variables import (
     stack_variables,
@@ -46,8 +40,6 @@ _LABEL_ONE_HOST = 'give exactly one HostPlan the labels {"storage": "true"}'
 class Applications:
     """The parsed compose applications of a cluster. A failed check raises `ComponentError`."""
 
-    files: Mapping[str, compose_stack.ComposeFiles]
-    """The parsed compose files, keyed by application name."""
     models: Mapping[str, compose.StackSpec]
     """The specs of each application's swarm objects, keyed by application name."""
     plan: Sequence[plans.HostPlan]
@@ -83,30 +75,6 @@ class Applications:
                         "routes have changed. The update after that restarts it."
                     )
 
-    def refuse_tags(self) -> None:
-        """Reject images that are not pinned to a digest.
-
-        Images that the program builds are exempt, because they are pinned automatically.
-        """
-        refuse_tags(self.models)
-
-    def refuse_unknown_digests(self, services: Iterable[str], prefix: str) -> None:
-        """Reject `image_digests` entries that do not name a service with a `build` section.
-
-        Otherwise a misspelled service name would be ignored silently.
-        """
-        built = []
-        for name, model in self.models.items():
-            built += [f"{name}_{service}" for service in model.builds]
-
-        for service in services:
-            if service not in built and service.removeprefix(prefix) not in built:
-                known = ", ".join(built) or "no service has a build section"
-                raise inputs.ComponentError(
-                    "Each image digest must be that of a service whose image is built "
-                    f"({known}); got '{service}'."
-                )
-
 
 def read(
     paths: Mapping[str, str | Sequence[str]],
@@ -131,6 +99,7 @@ def read(
     }
 
     variables = stack_variables.complete(settings.variables)
+    engine = images.find_engine(hosts.host_image, hosts.docker_version)
 
     def read_with(invented: Mapping[str, str]) -> Applications:
         given = dataclasses.replace(settings, variables={**invented, **variables})
@@ -142,12 +111,14 @@ def read(
             projects, plan, hosts, routes, site_options, disk_name, registries
         )
         own = {name: applications.models[name] for name in chosen}
-        labelled = disk_volumes.label_host(applications.plan)
-        for warning in update_order.apply_consents(own, labelled):
-            pulumi.warn(warning)
-        engine = images.find_engine(hosts.host_image, hosts.docker_version)
-        apply_defaults(projects, own, labelled, engine, update)
-        log_retention.keep_logs(applications.models, hosts.cloud_config)
+        workloads.apply_defaults(
+            applications.models,
+            applications.plan,
+            engine,
+            [hosts.cloud_config],
+            update,
+            pulumi.warn,
+        )
         if stack_hints.is_deploying_to_azure():
             untracked_files.refuse(projects)
         for guard in loaded.guards:
@@ -169,20 +140,6 @@ def read(
     return stand_ins.supply(read_with)
 
 
-def apply_defaults(
-    projects: Sequence[compose.Project],
-    models: Mapping[str, compose.StackSpec],
-    hosts: Sequence[plans.HostPlan],
-    engine: int | None,
-    update: updates.Update,
-) -> None:
-    """Set the update orders and health checks. The result depends on the previous state."""
-    update_order.start_web_first(models, hosts)
-    rollout_speed.probe_starting_tasks(models, engine, update)
-    rollout_speed.update_several_at_once(projects, models, hosts)
-    start_periods.extend(models, engine)
-
-
 def _convert(
     projects: list[compose.Project],
     plan: Sequence[plans.HostPlan],
@@ -194,18 +151,17 @@ def _convert(
 ) -> Applications:
     """Convert loaded compose projects to swarm specs, and plan the proxies and the data disk."""
     engine = images.find_engine(hosts.host_image, hosts.docker_version)
-    files = {}
+    models = {}
     if routes is not None:
-        files[sites.APPLICATION] = built_in.read(routes, site_options)
+        models[sites.APPLICATION] = built_in.read(routes, site_options).model
 
     has_cronjob = schedules.has_cronjob(projects)
     for project in projects:
         project.has_cronjob = has_cronjob
-        files[project.stack] = compose_stack.convert_project(
+        models[project.stack] = compose_stack.convert_project(
             project, engine, registries
         )
 
-    models = {name: file.model for name, file in files.items()}
     schedules.explain_cronjob(projects, models)
     if images.get_image(hosts.host_image).is_flatcar:
         schedules.refuse_on_flatcar(models)
@@ -214,7 +170,7 @@ def _convert(
     plan, on_disk = volume_disk.plan_disk(disk_name, models, plan)
     ports = list_published_ports(models)
     missing_disk = "" if disk_volumes.find_host(plan) else _LABEL_ONE_HOST
-    return Applications(files, models, plan, on_disk, ports, routes, missing_disk)
+    return Applications(models, plan, on_disk, ports, routes, missing_disk)
 
 
 def _make_routes(
@@ -249,6 +205,23 @@ def refuse_tags(models: Mapping[str, compose.StackSpec]) -> None:
                 image = Service(spec).image
                 expected = validators.image_with_digest(image)
                 checks.require(f"the image of service '{service}'", image, expected)
+
+
+def refuse_unknown_digests(
+    models: Mapping[str, compose.StackSpec], services: Iterable[str], prefix: str
+) -> None:
+    """Reject `image_digests` entries that do not name a service with a `build` section.
+
+    Otherwise a misspelled service name would be ignored silently.
+    """
+    built = [f"{name}_{key}" for name, model in models.items() for key in model.builds]
+    for service in services:
+        if service not in built and service.removeprefix(prefix) not in built:
+            known = ", ".join(built) or "no service has a build section"
+            raise inputs.ComponentError(
+                "Each image digest must be that of a service whose image is built "
+                f"({known}); got '{service}'."
+            )
 
 
 def join_proxies(

@@ -5,7 +5,7 @@ import dataclasses
 import graphlib
 import itertools
 import pathlib
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, NotRequired, TypedDict
 
 import pulumi
@@ -15,9 +15,11 @@ from azure_swarm.components import (
     inputs,
     last_update,
     notes,
+    stack_hints,
     upgrade_consent,
     validators,
 )
+from azure_swarm.components.host import plans
 from azure_swarm.components.registry import container_image, copied_image
 from azure_swarm.components.swarm import notices, password_check, swarm_cluster
 from azure_swarm.components.swarm.releases import (
@@ -28,6 +30,7 @@ from azure_swarm.components.swarm.releases import (
     update_start,
 )
 from azure_swarm.components.swarm.services import (
+    deferred_checks,
     hostnames,
     schedules,
     update_order,
@@ -37,7 +40,11 @@ from azure_swarm.components.swarm.variables import (
     env_values,
     missing_files,
     missing_outputs,
+    sample_secrets,
     secret_values,
+    stack_variables,
+    untracked_files,
+    variable_upgrade,
 )
 from azure_swarm.components.swarm.volumes import (
     disk_volumes,
@@ -46,7 +53,7 @@ from azure_swarm.components.swarm.volumes import (
     storage,
     volume_names,
 )
-from azure_swarm.compose import data_folders, env_sources
+from azure_swarm.compose import data_folders, env_files, env_sources
 from azure_swarm.engine_api import ApiObject, Service, comparison, disk, one_off_jobs
 from azure_swarm.engine_api import names as engine_names
 from azure_swarm.migrations import format_4, project_names
@@ -61,8 +68,6 @@ class ComposeFiles:
 
     model: compose.StackSpec
     """The specs of the swarm objects that the compose files define."""
-    example_secrets: frozenset[str]
-    """The secrets whose file (`*.example`) is a template rather than a real value."""
 
 
 class ServiceInputs(TypedDict):
@@ -117,7 +122,10 @@ class ComposeStackArgs(ServiceInputs, ImageInputs):
     Nodes may also pull other images from it.
     """
     secrets: NotRequired[Mapping[str, pulumi.Input[str] | None]]
-    """Secret values, keyed by name, that replace the secrets' files; default none."""
+    """Secret values, keyed by name, that replace the secrets' files; default none.
+
+    Any other secret whose file is named `*.example` gets a random value.
+    """
     external_from: NotRequired[Sequence[ComposeStack]]
     """The applications that create this file's `external` objects; default none.
 
@@ -147,17 +155,17 @@ def read_compose_files(
     """Read compose files and merge them as `docker stack deploy -c` does.
 
     `${NAME}` is interpolated from `environment`, which is empty by default so that a
-    preview does not depend on who runs it. A value may be a Pulumi secret or another
-    output. Paths are relative to the first file's folder, and must stay inside it unless
-    `allow_outside` is set. Values in `secrets` replace the secrets' files. `env_files` is
-    the `envFiles` setting, which `azure-swarm env` writes. `provider` replaces the default
-    swarm provider, which inspects the images. `replicas` overrides the replicas of services,
-    such as `{"web": 4}`. `defaults_version` 3 is the consent to a restart that an upgrade asks
-    for.
+    preview does not depend on who runs it. Its values override those of an `env_file`, and may
+    be Pulumi secrets or other outputs. Paths are relative to the first file's folder, and must
+    stay inside it unless `allow_outside` is set. Values in `secrets` replace the secrets' files.
+    `env_files` is the `envFiles` setting, which `azure-swarm env` writes. `provider` replaces the
+    default swarm provider, which inspects the images. `replicas` overrides the replicas of
+    services, such as `{"web": 4}`. `defaults_version` 3 is the consent to a restart that an
+    upgrade asks for.
 
     If `engine`, the hosts' major Docker version, is given, keys that this version would
     ignore are dropped with a warning. An invalid file raises a `ComponentError` that names
-    the file and the key.
+    the file and the key. So does an untracked file, except in the sandbox.
 
     Services with swarm-cronjob's labels are left unchanged, because managers run schedules
     only for the applications of a `Cluster`.
@@ -168,11 +176,11 @@ def read_compose_files(
             checks.require(f"env_files[{path!r}]", inputs.Hidden(), expected)
         for key, number in (replicas or {}).items():
             checks.require(f"replicas[{key!r}]", number, validators.at_least(0)(number))
-    variables = secret_values.make_environment(environment or {})
+    variables = stack_variables.complete(environment or {})
     project = load_project(
         name,
         files,
-        variables,
+        secret_values.make_environment(variables),
         allow_outside=allow_outside,
         secrets=secrets,
         stored=env_sources.StoredFiles(env_files),
@@ -182,10 +190,14 @@ def read_compose_files(
         raise inputs.ComponentError(f"ComposeStack '{name}': {unknown}")
     project.has_cronjob = True
     access = image_volumes.Access(provider=provider, pull=requests.read().pull)
-    read = convert_project(project, engine, access)
-    upgrade_consent.require_for_aliases(project, read.model, defaults_version)
-    read.model.warnings.extend(schedules.list_unstarted(project, read.model))
-    return read
+    model = convert_project(project, engine, access)
+    model.warnings.extend(schedules.list_unstarted(project, model))
+    if name not in record.BUILT_IN:
+        upgrade_consent.require_same_reading(project, model, defaults_version)
+        variable_upgrade.refuse_changes([project], variables)
+        if stack_hints.is_deploying_to_azure():
+            untracked_files.refuse([project])
+    return ComposeFiles(model)
 
 
 def load_project(
@@ -203,7 +215,7 @@ def load_project(
     This is the first step of `read_compose_files`.
     """
     try:
-        return compose.load(
+        project = compose.load(
             [pathlib.Path(file) for file in files],
             name,
             environment={} if environment is None else environment,
@@ -218,6 +230,8 @@ def load_project(
             case ("env_file", path):
                 message += f" {env_values.advise_on_missing(pathlib.Path(path))}"
         raise inputs.ComponentError(message) from error
+    env_files.override(project, project.given.environment)
+    return project
 
 
 def explain_unknown_replicas(
@@ -240,7 +254,7 @@ def convert_project(
     engine: int | None,
     access: image_volumes.Access | None = None,
     deployed: data_folders.Deployed = last_update.list_specs,
-) -> ComposeFiles:
+) -> compose.StackSpec:
     """Convert a loaded compose project to swarm specs and validate them.
 
     This is the second step of `read_compose_files`.
@@ -271,27 +285,7 @@ def convert_project(
     order_services(name, model)
     if engine is not None:
         model.warnings.extend(model.list_too_new(engine))
-    examples = {
-        key
-        for key, secret in project.secrets.items()
-        if str(secret.get("file", "")).endswith(".example")
-    }
-    model = dataclasses.replace(
-        model, check_command=notices.make_check_command(project)
-    )
-    return ComposeFiles(model, frozenset(examples & model.secrets.keys()))
-
-
-def create_random_secrets(
-    name: str,
-    keys: Iterable[str],
-    opts: pulumi.ResourceOptions | None,
-) -> dict[str, pulumi.Output[str]]:
-    """Create random values for an application's secrets whose files are `*.example` templates."""
-    return {
-        key: sdk.RandomToken(f"{name}_{key}", {"length": 32}, opts).value
-        for key in sorted(keys)
-    }
+    return dataclasses.replace(model, check_command=notices.make_check_command(project))
 
 
 def list_ports(model: compose.StackSpec) -> list[tuple[str, int]]:
@@ -416,11 +410,12 @@ class ComposeStack(pulumi.ComponentResource):
     ) -> None:
         args = inputs.normalize(f"ComposeStack '{name}'", ComposeStackArgs, args)
         _check(name, args)
-        model = _use_data_disk(name, args["model"], args["cluster"])
+        model = _prepare(name, args["model"], args["cluster"])
+        secrets = sample_secrets.complete(name, model, args.get("secrets", {}), opts)
         facts = {"serviceNames": sorted(model.services)}
         super().__init__("azure-swarm:components:ComposeStack", name, facts, opts)
         self._name = name
-        self._args: ComposeStackArgs = {**args, "model": model}
+        self._args: ComposeStackArgs = {**args, "model": model, "secrets": secrets}
         self._model = model
         self._cluster = args["cluster"]
         self.services = {}
@@ -680,6 +675,11 @@ class ComposeStack(pulumi.ComponentResource):
         depends_on = self._passwords.delay(self._guard.delay(depends_on))
         on_swarm = self._cluster.make_options(self, depends_on)
         hidden, options = self._hide_secrets(args, on_swarm)
+        deferred_checks.defer(
+            self._make_name(service),
+            hidden["spec"],
+            self._model.written_checks.get(service, {}),
+        )
         if planned.first.is_suspended or planned.first.questions.job_versions:
             modes = {False: spec["Mode"], True: one_off_jobs.scale(spec["Mode"], 0)}
             hidden["spec"]["Mode"] = inputs.apply(
@@ -775,14 +775,11 @@ def _check(name: str, args: ComposeStackArgs) -> None:
         )
 
 
-def _use_data_disk(
+def _prepare(
     name: str, model: compose.StackSpec, cluster: swarm_cluster.SwarmCluster
 ) -> compose.StackSpec:
-    """Return a model whose services use the data disk as the swarm and `VolumeDisk` expect."""
-    host = cluster.storage_host
-    if host is None:
-        return model
-    if cluster.disk is None:
+    """Return a model with the swarm's defaults, whose services use the data disk as expected."""
+    if cluster.storage_host and cluster.disk is None:
         raise inputs.ComponentError(
             f"ComposeStack '{name}': declare the VolumeDisk first, because the swarm has a "
             "storage_host."
@@ -792,10 +789,25 @@ def _use_data_disk(
 
     # Another swarm may run the same model.
     model = dataclasses.replace(model, services=copy.deepcopy(model.services))
+    if cluster.storage_host:
+        _use_data_disk(name, model, cluster, cluster.plan_host(cluster.storage_host))
+    if model.name not in record.BUILT_IN:
+        # The reservations of the other applications are unknown, and so is the free capacity.
+        cluster.apply_defaults({model.name: model}, hosts=())
+    return model
+
+
+def _use_data_disk(
+    name: str,
+    model: compose.StackSpec,
+    cluster: swarm_cluster.SwarmCluster,
+    host: plans.HostPlan,
+) -> None:
+    """Put the volumes that `VolumeDisk` lists on the data disk, and warn of the others."""
     reason = "its application is not among the swarm's applications"
     if not cluster.applications:
         reason = "the input services of VolumeDisk does not list it"
-        disk_volumes.put_listed_on_disk(model, cluster.on_disk, cluster.plan_host(host))
+        disk_volumes.put_listed_on_disk(model, cluster.on_disk, host)
     for key, spec in model.services.items():
         if (
             disk.list_volumes(spec)
@@ -806,7 +818,6 @@ def _use_data_disk(
                 f"ComposeStack '{name}': service '{key}' keeps its volumes on its host, "
                 f"because {reason}."
             )
-    return model
 
 
 def _without_name(spec: Mapping[str, Any]) -> dict[str, Any]:

@@ -9,7 +9,8 @@ from typing import Annotated, Any, NotRequired, Protocol, TypedDict, runtime_che
 import pulumi
 
 from azure_swarm import boot, compose, failures
-from azure_swarm.components import inputs, upgrade_consent, validators
+from azure_swarm.arm import images
+from azure_swarm.components import inputs, options, upgrade_consent, validators
 from azure_swarm.components.azure import resources
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import workloads
@@ -69,6 +70,7 @@ class _MaintainedHost(Protocol):
     """A host whose files the program keeps up to date, such as a `ContainerHost`."""
 
     boot_config: Mapping[str, str] | None
+    host_options: options.HostOptions
 
     def maintain(self, opts: pulumi.ResourceOptions) -> sdk.HostSoftware: ...
 
@@ -148,7 +150,8 @@ class SwarmInputs(TypedDict):
     """The volumes and bind mounts whose data a service may lose in an update; default none.
 
     List volume names such as shop_data, and host paths such as /srv/pg. An update that
-    would lose any other data, for example by replacing its host, is refused (docs/data.md).
+    would lose any other data, for example by replacing its host, is refused (docs/data.md). If
+    the list has all volumes of the data disk, a deletion keeps no last snapshot of it.
     """
     autolock: NotRequired[bool]
     """Whether managers need an unlock key after a restart; default no.
@@ -170,16 +173,15 @@ class SwarmClusterArgs(SwarmInputs):
     applications: NotRequired[Sequence[compose.StackSpec]]
     """The model of each `ComposeStack` that will run on the swarm; default none.
 
-    The swarm edits the models: it applies the safe update orders and health checks, and puts
-    volumes on the data disk. It also checks their placement, and their mounts for data loss,
-    before anything changes.
+    The swarm edits the models: it applies the defaults of services, and puts volumes on the data
+    disk. It also checks their placement, and their mounts for data loss, before anything changes.
     """
     storage_host: NotRequired[Host]
     """The host of the `VolumeDisk` for the volumes of `applications`; default none.
 
     Its node gets the label `storage`.
     """
-    update: NotRequired[updates.Update]
+    update: NotRequired[inputs.Internal[updates.Update]]
     """The update for which `Cluster` has already edited `applications`; default none."""
     drain_seconds: NotRequired[Annotated[int, validators.at_least(0)]]
     """How long a load balancer may keep sending connections after a host's health probes fail.
@@ -216,7 +218,7 @@ class SwarmClusterArgs(SwarmInputs):
 
     All hosts trust each certificate for its registry, in addition to the system's CAs.
     """
-    readiness: NotRequired[Mapping[str, str]]
+    readiness: NotRequired[inputs.Internal[Mapping[str, str]]]
     """Fragments of the hosts' file of readiness paths, by name; default none.
 
     They are written before any service changes. `Cluster` derives them from the label
@@ -257,6 +259,8 @@ class SwarmCluster(pulumi.ComponentResource):
 
     It is empty if the hosts have different platforms or are existing machines.
     """
+    engine: int | None
+    """The hosts' oldest major Docker version; None unless it is known for every host."""
     deleted_with: pulumi.Resource | None
     """The resource whose deletion deletes all hosts; None if there is no such resource."""
     applications: workloads.Models = {}
@@ -302,7 +306,10 @@ class SwarmCluster(pulumi.ComponentResource):
         self._node_args = {
             host.host_name: self._make_node_args(host, hosts) for host in hosts
         }
-        mounts = self._add_applications(hosts)
+        self._hosts = hosts
+        engines = [_find_engine(host) or 0 for host in hosts]
+        self.engine = min(engines) or None
+        mounts = self._add_applications()
 
         # If deleting one resource deletes all hosts, they need not leave the swarm first.
         owners = {id(host.deleted_with) for host in hosts}
@@ -422,6 +429,26 @@ class SwarmCluster(pulumi.ComponentResource):
         plan = host_changes.make_plan(self._node_args[host.host_name])
         return dataclasses.replace(plan, size=getattr(host, "size", ""))
 
+    def apply_defaults(
+        self, models: workloads.Models, hosts: Sequence[plans.HostPlan]
+    ) -> None:
+        """Give services the defaults that suit this swarm; see `workloads.apply_defaults`."""
+        configs = [
+            host.host_options.cloud_config
+            if isinstance(host, _MaintainedHost)
+            else None
+            for host in self._hosts
+        ]
+        workloads.apply_defaults(
+            models, hosts, self.engine, configs, self.update, pulumi.warn
+        )
+
+    def check_fit(self, models: workloads.Models, missing_disk: str) -> None:
+        """Refuse services that can never run on this swarm; see `workloads.check_fit`."""
+        planned = list(map(self.plan_host, self._hosts))
+        subnet_size = self._args.get("subnet_size", _SUBNET_SIZE)
+        workloads.check_fit(models, planned, subnet_size, missing_disk)
+
     def write_readiness(
         self,
         name: str,
@@ -496,16 +523,17 @@ class SwarmCluster(pulumi.ComponentResource):
             "restore_failed_updates": True,
         }
 
-    def _add_applications(self, hosts: Sequence[Host]) -> Mapping[str, Any]:
+    def _add_applications(self) -> Mapping[str, Any]:
         """Prepare the applications, and return the mounts of their services."""
         args = self._args
         models = {model.name: model for model in args.get("applications", ())}
         if "update" not in args:
-            planned = [self.plan_host(host) for host in hosts]
+            planned = list(map(self.plan_host, self._hosts))
+            if self.storage_host:
+                disk_volumes.put_on_disk(models, planned)
+            self.apply_defaults(models, planned)
             advice = "" if self.storage_host else "give the swarm a storage_host"
-            workloads.prepare(models, planned, advice)
-            subnet_size = args.get("subnet_size", _SUBNET_SIZE)
-            workloads.check_fit(models, planned, subnet_size, advice)
+            self.check_fit(models, advice)
         self.applications = models
         self.on_disk = disk_volumes.index_volumes(models)
         mounts = args.get("mounts") or workloads.collect_mounts(models, self.update)
@@ -650,6 +678,13 @@ async def _wait_for_nodes(
     urn = await cluster.urn.future()
     assert urn is not None
     return _Joined(nodes, pulumi.resource.DependencyResource(urn))
+
+
+def _find_engine(host: Host) -> int | None:
+    if isinstance(host, _MaintainedHost):
+        return images.find_engine(host.host_options.host_image, host.docker_version)
+    major = host.docker_version.partition(".")[0]
+    return int(major) if major.isdecimal() else None
 
 
 def _begin_update(name: str, args: SwarmClusterArgs) -> updates.Update:

@@ -1,16 +1,19 @@
 """Prepares the applications of a swarm, so that replaced hosts and tasks lose nothing."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 import pulumi
 
-from azure_swarm import compose
+from azure_swarm import compose, sites
+from azure_swarm.boot import host_config
 from azure_swarm.components import last_update
 from azure_swarm.components.host import plans
 from azure_swarm.components.swarm.services import (
     addresses,
+    log_retention,
     placement,
+    rollout_speed,
     start_periods,
     update_order,
 )
@@ -23,22 +26,30 @@ Models = Mapping[str, compose.StackSpec]
 """The specs of each application's swarm objects, keyed by application name."""
 
 
-def prepare(
+def apply_defaults(
     models: Models,
     hosts: Sequence[plans.HostPlan],
-    missing_disk: str,
+    engine: int | None,
+    configs: Sequence[host_config.HostConfig | None],
+    update: updates.Update,
+    warn: Callable[[str], object],
 ) -> None:
-    """Edit the services' volumes, update orders and health checks.
+    """Give services the update orders, health checks and log driver that suit their hosts.
 
-    If the swarm has no data disk, `missing_disk` says how to add one.
+    Every entry point calls this once for each model. Without `hosts`, a service with
+    reservations keeps its order and pace. `engine` is the hosts' major Docker version, if it is
+    known, and `log_retention.keep_logs` explains `configs`. The result depends on the previous
+    state.
     """
-    if not missing_disk:
-        disk_volumes.put_on_disk(models, hosts)
-    labelled = disk_volumes.label_host(hosts)
-    for warning in update_order.apply_consents(models, labelled):
-        pulumi.warn(warning)
-    update_order.start_web_first(models, labelled)
-    start_periods.extend(models, engine=None)
+    own = {name: models[name] for name in models if name != sites.APPLICATION}
+    hosts = disk_volumes.label_host(hosts)
+    for warning in update_order.apply_consents(own, hosts):
+        warn(warning)
+    update_order.start_web_first(own, hosts)
+    rollout_speed.probe_starting_tasks(own, engine, update)
+    rollout_speed.update_several_at_once(own, hosts)
+    start_periods.extend(own, engine)
+    log_retention.keep_logs(models, configs)
 
 
 def check_fit(

@@ -113,10 +113,9 @@ class Checkout:
                 stack_specs=self._stack.swarm.services,
                 images=image_volumes.Access(recorded=recorded),
             )
-            models = {key: file.model for key, file in branch.files.items()}
             if self._read("requireDigests"):
-                applications.refuse_tags(models)
-            checks.refuse_unplaceable(models, nodes)
+                applications.refuse_tags(branch.models)
+            checks.refuse_unplaceable(branch.models, nodes)
             if self._stack.cloud.is_real:
                 untracked_files.refuse(branch.projects)
             return branch

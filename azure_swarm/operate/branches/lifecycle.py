@@ -144,7 +144,7 @@ def refuse_clashes(
 ) -> None:
     """Raise a `ToolError` if a preview environment's name clashes with an application or site."""
     taken = {names.get_stack(item.labels) for item in found if not item.branch}
-    if taken.union(branch.originals.values()).intersection(branch.files):
+    if taken.union(branch.originals.values()).intersection(branch.models):
         raise operate.OptionError(
             "BRANCH", "a name that no application has", branch.name
         )

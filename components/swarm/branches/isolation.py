@@ -8,13 +8,13 @@ from typing import Any
 
 from azure_swarm import compose, sites
 from azure_swarm.components import inputs
-from azure_swarm.components.swarm import applications, compose_stack
+from azure_swarm.components.swarm import applications, compose_stack, workloads
 from azure_swarm.components.swarm.branches import checks
-from azure_swarm.components.swarm.services import log_retention, update_order
+from azure_swarm.components.swarm.services import log_retention
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.components.swarm.volumes import image_volumes
-from azure_swarm.compose import aliases, env_files, env_sources, errors
+from azure_swarm.compose import aliases, env_sources, errors
 from azure_swarm.compose.model import LocalPath
 from azure_swarm.engine_api import ApiObject, Service, automation, disk, names
 from azure_swarm.releases import record, updates
@@ -30,8 +30,8 @@ class Branch:
     """The applications and proxy routes of one preview environment."""
 
     name: str
-    files: Mapping[str, compose_stack.ComposeFiles]
-    """The parsed compose files, keyed by application name in the preview environment."""
+    models: Mapping[str, compose.StackSpec]
+    """The specs of the swarm objects, keyed by application name in the preview environment."""
     originals: Mapping[str, str]
     """Maps each application's name in the preview environment to its name in the main stack."""
     sites: Sequence[sites.Site]
@@ -48,7 +48,7 @@ class Branch:
     @property
     def services(self) -> dict[str, ApiObject]:
         """The specs of all services in the preview environment, keyed by swarm service name."""
-        models = [file.model for file in self.files.values()]
+        models = self.models.values()
         return {
             spec["Name"]: spec for each in models for spec in each.services.values()
         }
@@ -93,7 +93,7 @@ def read(
     def load(application: str, values: Mapping[str, str]) -> compose.Project:
         path = paths[application]
         # Load under the original application name, which the `secrets` setting refers to.
-        project = compose_stack.load_project(
+        return compose_stack.load_project(
             application,
             [path] if isinstance(path, str) else path,
             values,
@@ -101,8 +101,6 @@ def read(
             secrets=secrets,
             stored=stored,
         )
-        env_files.override(project, values)
-        return project
 
     for application in paths:
         project = load(application, environment)
@@ -145,31 +143,27 @@ def read(
         spec = (stack_specs or {}).get(f"{originals[application]}_{key}")
         return [spec] if spec else []
 
-    files = {}
+    models = {}
     for project in projects:
         _separate_services(project)
-        files[project.stack] = compose_stack.convert_project(
-            project, engine, images, list_deployed
-        )
-        model = files[project.stack].model
+        model = compose_stack.convert_project(project, engine, images, list_deployed)
+        models[project.stack] = model
         for spec in model.services.values():
             _separate_volumes(spec, name, originals)
         model.warnings.extend(checks.list_stack_calls(project, short_names))
         _label(model, name, own_sites)
-    models = {key: file.model for key, file in files.items()}
     applications.join_proxies(models, found)
-    # The stack's own preview warns of the labels that have no effect.
-    update_order.apply_consents(models, hosts=())
+    # A preview environment cannot prepare hosts, so it keeps logs only if its stack does.
+    has_journal = log_retention.is_in_use((stack_specs or {}).values())
+    configs = [] if has_journal else [None]
     update = updates.Update(record.Record())
-    applications.apply_defaults(projects, models, (), engine, update)
-    # This depends on the deployed stack, because a preview environment cannot prepare hosts.
-    if log_retention.is_in_use((stack_specs or {}).values()):
-        log_retention.set_driver(models)
+    # The stack's own preview warns of the labels that have no effect.
+    workloads.apply_defaults(models, (), engine, configs, update, lambda _: None)
 
     routes = {"http": http, "names": [hosts[host] for host in found.names]}
     for project in projects:
         project.stack = originals[project.stack]
-    return Branch(name, files, originals, own_sites, routes, found.version, projects)
+    return Branch(name, models, originals, own_sites, routes, found.version, projects)
 
 
 def _list_rules(project: compose.Project) -> Iterator[tuple[dict[str, str], str]]:

@@ -8,7 +8,7 @@ import pulumi
 import pulumi_docker as docker
 
 from azure_swarm.components.registry import container_image
-from azure_swarm.components.swarm import compose_stack, swarm_cluster
+from azure_swarm.components.swarm import compose_stack, swarm_cluster, workloads
 from azure_swarm.components.swarm.branches import isolation
 from azure_swarm.components.swarm.releases import declarations
 from azure_swarm.components.swarm.services import host_changes
@@ -36,13 +36,14 @@ class Place:
 class _RunningSwarm(swarm_cluster.SwarmCluster):
     """A connection to the main stack's swarm, which declares no hosts or nodes itself."""
 
-    def __init__(self, place: Place) -> None:
+    def __init__(self, place: Place, models: workloads.Models) -> None:
         pulumi.ComponentResource.__init__(self, "azure-swarm:branch:Swarm", "swarm")
         connection: Any = {
             **place.connection,
             **self._configure_updates(place.swarm_inputs),
         }
         self.provider = sdk.Provider("swarm", connection)
+        self.applications = models
         self.managers = []
         self.host_change = host_changes.HostChange("swarm", {})
         self.platform = place.platform
@@ -83,14 +84,14 @@ def _hide(login: Mapping[str, str]) -> dict[str, pulumi.Input[str]]:
 
 def declare(branch: isolation.Branch, place: Place) -> None:
     """Declare the images and swarm objects of a preview environment."""
-    swarm = _RunningSwarm(place)
+    models = branch.models
+    swarm = _RunningSwarm(place, models)
     registry = _RunningRegistry(place, swarm)
-    models = {name: file.model for name, file in branch.files.items()}
     stacks: dict[str, compose_stack.ComposeStack] = {}
     for name, used in compose_stack.order_stacks(models).items():
         secrets = {
             key: place.make_secret(f"{branch.originals[name]}_{key}")
-            for key in branch.files[name].example_secrets
+            for key in models[name].sample_secrets
         }
         args: Any = {
             **place.options,

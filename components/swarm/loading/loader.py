@@ -14,7 +14,7 @@ from azure_swarm.components.swarm.loading import (
     moved_settings,
 )
 from azure_swarm.components.swarm.variables import env_values, secret_values
-from azure_swarm.compose import env_files, env_sources, interpolation
+from azure_swarm.compose import env_sources, interpolation
 from azure_swarm.releases import deployed_files
 
 
@@ -54,7 +54,6 @@ class Loader:
             project, self._needs[name] = self._load(name, own.paths, own.stored)
             own.check_unrecorded(project)
             own.keep_tags(project)
-            env_files.override(project, project.given.environment)
             env_values.report_unread(project)
             self.projects.append(project)
             if own.waiting:

@@ -41,7 +41,8 @@ class FullUpdate:
         self, parsed: applications.Applications
     ) -> tuple[forwarding.Forwarding, readiness.Plan]:
         """Decide which ports the load balancer forwards, and log notes and warnings about them."""
-        parsed.refuse_unknown_digests(self._args.get("image_digests", {}), self._prefix)
+        digests = self._args.get("image_digests", {})
+        applications.refuse_unknown_digests(parsed.models, digests, self._prefix)
         balancer = f"{self._prefix}edge-lb"
         specs = schedules.list_specs(parsed.models)
         before = last_update.list_forwarded_ports(balancer)

@@ -14,13 +14,16 @@ from azure_swarm.engine_api import ApiObject, Service, journal
 
 
 def keep_logs(
-    models: Mapping[str, compose.StackSpec], config: host_config.HostConfig
+    models: Mapping[str, compose.StackSpec],
+    configs: Iterable[host_config.HostConfig | None],
 ) -> None:
     """Retain the logs of each service, unless `logging` or `hostConfig` configures them.
 
-    This compares with the previous state, to warn of the running services that restart.
+    `configs` has the `hostConfig` of each host, or None for an existing machine, which has no
+    journal for containers. This compares with the previous state, to warn of restarts.
     """
-    if config.daemon.keys().isdisjoint({"log-driver", "log-opts"}):
+    own_keys = {"log-driver", "log-opts"}
+    if all(config and own_keys.isdisjoint(config.daemon) for config in configs):
         set_driver(models)
         return
     names = [spec["Name"] for spec in _list_without_driver(models)]
@@ -28,10 +31,10 @@ def keep_logs(
         name for name in names if is_in_use(last_update.list_specs(name))
     ]:
         pulumi.warn(
-            f"{wording.spell('hostConfig')} now configures Docker's logs, so hosts no longer "
-            "keep them for a week. This changes the log driver, which restarts these services "
-            f"or runs them again: {', '.join(restarting)}. To avoid that, remove log-driver "
-            "and log-opts from its daemon.json."
+            f"{wording.spell('hostConfig')} or an existing machine now configures Docker's logs, "
+            "so hosts no longer keep them for a week. This changes the log driver, which "
+            f"restarts these services or runs them again: {', '.join(restarting)}. To avoid that, "
+            "remove log-driver and log-opts from its daemon.json, or remove that machine."
         )
 
 

@@ -63,7 +63,6 @@ def has_start_interval(engine: int | None) -> bool:
 
 
 def update_several_at_once(
-    projects: Sequence[compose.Project],
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
 ) -> None:
@@ -72,13 +71,12 @@ def update_several_at_once(
     A service with reservations keeps its pace unless `hosts` are known to have capacity.
     """
     planned = placement.plan_services(models, hosts)
-    for project in projects:
-        model = models[project.stack]
+    for model in models.values():
         for key in _list_checked_web_services(model):
             spec = model.services[key]
             service = Service(spec)
             tasks = math.ceil(service.tasks.low * _SHARE_AT_ONCE)
-            deploy = project.services[key].get("deploy", {})
+            deploy = model.written_deploy[key]
             if tasks <= 1 or not update_order.starts_first(spec):
                 continue
             if _sets_pace(deploy.get("update_config")):

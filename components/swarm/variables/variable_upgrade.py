@@ -10,24 +10,27 @@ from azure_swarm import compose
 from azure_swarm.components import inputs, last_update, stack_hints
 from azure_swarm.components.swarm.variables import secret_values, stack_variables
 from azure_swarm.compose import pulumi_files
-from azure_swarm.migrations import hidden_variables
-from azure_swarm.releases import record, storage, updates
+from azure_swarm.migrations import hidden_variables, older_defaults
+from azure_swarm.releases import record, updates
 
 
 def refuse_changes(
     projects: Sequence[compose.Project],
     variables: secret_values.Variables,
-    update: updates.Update,
+    update: updates.Update | None = None,
 ) -> None:
-    """Raise a `ComponentError` with the commands that keep the deployed values."""
+    """Raise a `ComponentError` with the commands that keep the deployed values.
+
+    `read_compose_files` knows no swarm, and therefore has no `update`.
+    """
+    update = update or updates.Update(record.Record())
     stored = update.record
     shared = sorted(
         name
         for name, value in variables.items()
         if isinstance(value, stack_variables.Shared)
     )
-    has_record = bool(last_update.list_states(storage.TYPE))
-    is_affected = hidden_variables.is_older(stored) or not has_record
+    is_affected = older_defaults.is_first_update(last_update.read_by_urn())
     if not (shared and projects and is_affected):
         return
 

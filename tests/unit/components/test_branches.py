@@ -38,7 +38,7 @@ def read(tmp_path):
 
 
 def get_service(branch, key="web", application="pr-12"):
-    return Service(branch.files[application].model.services[key])
+    return Service(branch.models[application].services[key])
 
 
 def test_a_branch_has_its_name_in_front_of_each_site(read):
@@ -59,7 +59,7 @@ def test_no_port_is_published_but_one_still_names_the_site_s(read):
 
     branch = read({"services": {"web": web, "db": database}})
 
-    assert branch.files["pr-12"].model.published == []
+    assert branch.models["pr-12"].published == []
     assert "http://pr-12_web:3000" in json.dumps(branch.routes)
 
 
@@ -83,7 +83,7 @@ def test_every_volume_is_a_folder_of_the_branch(read, declaration, original):
     (mount,) = get_service(branch).mounts
     assert branch.volumes == {mount["Source"]} == {name}
     assert disk.get_driver(mount)[1]["device"] == f"{disk.FOLDER}/{name}"
-    assert disk.follows(branch.files["pr-12"].model.services["web"])
+    assert disk.follows(branch.models["pr-12"].services["web"])
 
 
 @pytest.mark.parametrize(
@@ -112,7 +112,7 @@ def test_a_host_s_file_may_be_read(read):
 def test_every_network_is_the_branch_s_own(read, declaration):
     branch = read(make_file({"networks": ["back"]}, networks={"back": declaration}))
 
-    (network,) = branch.files["pr-12"].model.networks.values()
+    (network,) = branch.models["pr-12"].networks.values()
     assert network["Name"] == "pr-12_back"
     assert "IPAM" not in network
     assert get_service(branch).networks == [
@@ -151,7 +151,7 @@ def test_applications_share_within_the_branch_what_they_share_in_the_stack(read)
 
     branch = read(shop, secrets={"shop_token": inputs.Hidden("x")}, blog=blog)
 
-    page = branch.files["pr-12--blog"].model.services["page"]
+    page = branch.models["pr-12--blog"].services["page"]
     assert names.list_references(page) == ["net:pr-12_default", "secret:pr-12_token"]
     assert branch.volumes == {"branch.pr-12.shop_data"}
 
@@ -163,7 +163,7 @@ def test_nothing_is_reserved_and_no_job_runs_by_the_clock(read):
 
     branch = read(make_file(others={"mailer": mailer}))
 
-    spec = branch.files["pr-12"].model.services["mailer"]
+    spec = branch.models["pr-12"].services["mailer"]
     assert automation.find_schedule(spec) is None
     assert spec["Mode"]["ReplicatedJob"]["TotalCompletions"] == 0
     assert Service(spec).get_reserved("MemoryBytes") == 0
@@ -227,7 +227,7 @@ def test_a_pattern_that_only_go_reads_is_refused(read, pattern):
 
 
 def describe_warnings(branch):
-    return " ".join(map(str, branch.files["pr-12"].model.warnings))
+    return " ".join(map(str, branch.models["pr-12"].warnings))
 
 
 @pytest.mark.parametrize(
@@ -310,5 +310,5 @@ def test_a_branch_retains_logs_only_if_the_deployed_stack_does(
         stack_specs={"shop_db": {"TaskTemplate": template}},
     )
 
-    specs = branch.files["pr-12"].model.services.values()
+    specs = branch.models["pr-12"].services.values()
     assert log_retention.is_in_use(specs) == is_retained

@@ -280,7 +280,7 @@ def test_a_key_that_the_hosts_engine_ignores_has_a_warning(tmp_path, engine, war
 def test_files_are_read_with_their_ports_and_examples(file):
     read = compose_stack.read_compose_files("shop", [str(file)])
 
-    assert read.example_secrets == {"example"}
+    assert read.model.sample_secrets == {"example"}
     assert compose_stack.list_ports(read.model) == [("shop_web", 80)]
 
 
