@@ -236,7 +236,7 @@ config:
     description: >-
       The volumes and bind mounts whose data a service may lose in an update. List volume names such as shop_data, and
       host paths such as /srv/pg. An update that would lose any other data, for example by replacing its host, is
-      refused (docs/data.md).
+      refused (docs/data.md). If the list has all volumes of the data disk, a deletion keeps no last snapshot of it.
     default: []
   autolock:
     type: boolean
@@ -306,8 +306,8 @@ config:
   publicPorts:
     description: >-
       The published ports to open to the internet or to `clientNetworks`. Examples are 80, 53/udp and 40000-40099. All
-      other ports stay closed. The default, auto, opens every published port except TCP ports bound to a loopback
-      address such as 127.0.0.1 and UDP ports bound to an IP address.
+      other ports stay closed. Without a list, or with auto, only TCP ports 80 and 443 open, and any other port is
+      refused unless it is bound to a loopback address such as 127.0.0.1.
     default: ["auto"]
   requireDigests:
     type: boolean

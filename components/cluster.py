@@ -46,7 +46,12 @@ from azure_swarm.components.swarm.releases import (
 from azure_swarm.components.swarm.scopes import full, requirements, single
 from azure_swarm.components.swarm.services import schedules
 from azure_swarm.components.swarm.sites import built_in, prerequisites, route_changes
-from azure_swarm.components.swarm.volumes import disk_volumes, failover, image_volumes
+from azure_swarm.components.swarm.volumes import (
+    disk_guard,
+    disk_volumes,
+    failover,
+    image_volumes,
+)
 from azure_swarm.compose import env_sources
 from azure_swarm.engine_api import ApiObject, disk, homes
 from azure_swarm.releases import requests, updates
@@ -312,10 +317,11 @@ class Cluster(pulumi.ComponentResource):
 
         capacity.warn_of_refusals(self.network.place, declared)
         baseline = self._scope.make_baseline(self._applications, self._forwarding)
-        self.swarm.record.expect(baseline, declared, self._applications.sources)
+        parts = disk_guard.omit_guards(declared)
+        self.swarm.record.expect(baseline, parts, self._applications.sources)
         self._create_lock(declared, order, new_paths)
         # Pulumi replaces a dependency on a component with dependencies on these resources.
-        self._childResources.update(declared)
+        self._childResources.update(parts)
         self.register_outputs(
             {
                 "urls": self.urls,

@@ -35,6 +35,12 @@ def list_volumes(spec: ApiObject) -> list[str]:
     return list(dict.fromkeys(volumes))
 
 
+def list_known_volumes(place: Mapping[str, Any]) -> list[str]:
+    """List the volumes that the state of an `AttachedDisk` names, including some unused ones."""
+    mounted = collect_volumes(place.get("services", {}))
+    return sorted(mounted.union(place.get("addedAt") or ()))
+
+
 def collect_volumes(services: Mapping[str, Sequence[str]]) -> set[str]:
     """Return all volumes, given the volumes of each service."""
     return {volume for volumes in services.values() for volume in volumes}

@@ -7,7 +7,7 @@ import contextlib
 import dataclasses
 import json
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import hints
@@ -37,6 +37,8 @@ class Request:
     """The only application to deploy; empty to deploy the whole stack."""
     use_checkout: bool = False
     """Deploy the checkout's files, even if the update releases no code."""
+    allow_data_loss: Sequence[str] | None = None
+    """The volumes that `down` may delete without a copy; None to let the state decide."""
 
     def covers(self, swarm: str) -> bool:
         """True if these options apply to the `SwarmCluster` with the given name."""

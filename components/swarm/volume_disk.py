@@ -7,13 +7,25 @@ from typing import Annotated, Any, NotRequired, TypedDict
 import pulumi
 import pulumi_azure_native.compute as compute
 
-from azure_swarm import compose, failures, plugins, program_runs, wording
+from azure_swarm import (
+    compose,
+    failures,
+    plugins,
+    program_runs,
+    transformations,
+    wording,
+)
 from azure_swarm.arm import shares
 from azure_swarm.components import inputs, last_update, stack_hints, validators
 from azure_swarm.components.azure import names, resources
 from azure_swarm.components.host import container_host, plans
 from azure_swarm.components.swarm import swarm_cluster
-from azure_swarm.components.swarm.volumes import disk_volumes, failover, storage
+from azure_swarm.components.swarm.volumes import (
+    disk_guard,
+    disk_volumes,
+    failover,
+    storage,
+)
 from azure_swarm.engine_api import disk, homes
 from azure_swarm.providers.swarm import sdk
 
@@ -172,7 +184,8 @@ class VolumeDisk(pulumi.ComponentResource):
     """An Azure managed disk that stores the swarm's volumes.
 
     `up` and `destroy` never delete it directly. It is deleted with its resource group, or
-    with the network's `GroupShare` in an existing group.
+    with the network's `GroupShare` in an existing group. A last snapshot outlives it, unless the
+    cluster's `allow_data_loss` lists all volumes that it has stored.
     If the previous state contains the disk, it keeps its type and does not shrink, and
     services wait for its snapshot. An update does not return the disk to a host that
     `recover` has moved it away from. If the disk was deleted outside Pulumi, its replacement
@@ -218,6 +231,7 @@ class VolumeDisk(pulumi.ComponentResource):
         _refuse_rename(name, args)
         if present_gib:
             _refuse_uncopied(name, services, cluster)
+        later = transformations.collect_resources(opts.parent if opts else None)
         facts = {"sizeGib": args["size_gib"]}
         super().__init__("azure-swarm:components:VolumeDisk", name, facts, opts)
 
@@ -277,6 +291,7 @@ class VolumeDisk(pulumi.ComponentResource):
             retain_on_delete=True,
         )
         self.place = sdk.AttachedDisk(f"{name}-place", place_args, on_swarm)
+        disk_guard.declare(self, managed, node, cluster, services, later)
         earlier_id: pulumi.Output[str] | None = None
         if "diskId" in previous:
             earlier_id = pulumi.Output.from_input(

@@ -25,27 +25,6 @@ async def refuse(*_arguments):
     raise resource_manager.RequestRefused(403, "AuthorizationFailed")
 
 
-def test_down_names_the_volumes_and_the_backup_that_survives(ada):
-    unconfirmed = ada.run("down")
-    assert unconfirmed.code != 0
-    assert "deletes the data disk with its volumes (notes_data)" in unconfirmed.text
-    assert "There is no backup." in unconfirmed.text
-    (advice,) = re.findall(r"first run 'azure-swarm (.*?)'", unconfirmed.text)
-    (backup,) = ada.must(f"{advice} --json", cloud=None).json
-
-    destroyed = ada.must("down --yes")
-
-    assert f"The newest backup is {backup['name']}, 0 hours old" in destroyed.text
-    assert backup["name"] in ada.lab._records.read_text()
-
-
-@pytest.mark.long
-def test_down_continues_if_the_backups_cannot_be_listed(ada, monkeypatch):
-    monkeypatch.setattr(snapshots, "list_snapshots", refuse)
-
-    assert "The backups could not be listed" in ada.must("down --yes").text
-
-
 @pytest.mark.long
 def test_unchecked_backups_fail_doctor(ada, monkeypatch):
     ada.set("dev", protect=True)

@@ -6,15 +6,17 @@ import re
 import pytest
 import yaml
 
+from azure_swarm.sandbox import topology
 from tests import checkout, manual
-from tests.team import checkouts
+from tests.team import checkouts, released_version
+from tests.team.lab import FAST
 from tests.unit import test_programs
 
 _UP = "up -s dev --yes --skip-preview"
 _DATABASE = {
     "image": "mysql:9",
     "volumes": ["data:/var/lib/mysql"],
-    "ports": ["3306:3306"],
+    "ports": ["127.0.0.1:3306:3306"],
 }
 
 
@@ -38,9 +40,6 @@ class Program:
         text, count = re.subn(pattern, new, file.read_text())
         assert count == 1
         file.write_text(text)
-
-    def remove_input(self, name):
-        self.edit(rf' *"{name}":.*\n', "")
 
     def add_input(self, name, value):
         self.edit('"applications":', f'"{name}": {value}, "applications":')
@@ -96,31 +95,43 @@ def test_a_failed_release_stops_no_task_and_the_database_stays_private(lab):
     assert program.list_public_ports() == [80]
 
 
-def test_every_run_warns_of_a_public_database_until_the_advice_is_followed(fast_lab):
+@pytest.mark.parametrize("port", ["3306:3306", "10.0.0.4:3306:3306"])
+def test_a_published_database_is_refused_until_the_advice_is_followed(fast_lab, port):
     program = Program(fast_lab)
-    program.remove_input("public_ports")
-    danger = "DANGER: The whole internet reaches TCP port 3306"
-    assert "DANGER: This update opens TCP port 3306" in program.up()
+    program.services["db"]["ports"] = [port]
 
-    second = program.up()
+    refusal = program.up(fails=True)
 
-    assert danger in program.ada.must("up --yes --summary").text
-    assert program.list_public_ports() == [80, 3306]
-    program.follow(danger, second)
-    assert "DANGER" not in program.up()
+    assert not fast_lab._records.exists() or program.read_azure() == "[]"
+    assert "leaves out TCP port 3306 of web_db, which looks like MySQL" in refusal
+    program.follow("List the ports", refusal)
+    program.up()
     assert program.list_public_ports() == [80]
 
 
-@pytest.mark.long
-def test_the_release_of_one_application_warns_of_a_public_database(lab):
-    ada = lab.start({"db": _DATABASE}, volumes={"data": {}})
+def test_an_upgrade_closes_no_open_port_unasked(lab, tmp_path_factory):
+    old = released_version.ReleasedVersion("b4495a7", tmp_path_factory.mktemp("old"))
+    web = {"image": "nginx:1.27", "ports": ["8080:80"], "deploy": FAST}
+    ada = old.start(
+        lab,
+        {"web": web, "db": _DATABASE | {"ports": ["3306:3306"]}},
+        volumes={"data": {}},
+    )
     ada.set("dev", publicPorts=["auto"])
-    ada.must("up --yes")
+    old.must(ada, "up --yes")
+    assert '"tcp-3306"' in lab._records.read_text()
+    before = lab._records.read_text()
 
-    summary = " ".join(ada.must("up notes --yes").text.split())
+    alone = ada.run("up notes --yes")
+    whole = ada.run("up --yes")
 
-    assert "Warning DANGER: The whole internet reaches TCP port 3306" in summary
-    assert "To close it, set 'publicPorts: []'." in summary
+    assert (alone.code, whole.code) == (1, 1)
+    assert "does not list the open ports [3306, 8080]" in " ".join(alone.text.split())
+    assert lab._records.read_text() == before
+    advice = re.search(r"set 'publicPorts: (.*?)'", " ".join(whole.text.split()))[1]
+    ada.set("dev", publicPorts=json.loads(advice))
+    assert "closes TCP port 3306" in ada.must("up --yes").text
+    assert set(re.findall(r'"tcp-(\d+)"', lab._records.read_text())) == {"8080"}
 
 
 def test_the_input_that_a_refusal_names_allows_the_data_loss(fast_lab):
@@ -171,7 +182,8 @@ def test_destroy_deletes_the_retained_disk_unless_the_cluster_is_protected(lab):
     destroyed = program.ada.pulumi("destroy -s dev --yes")
 
     assert re.search(r"Disk shop-volumes delete\[retain\]", destroyed.text)
-    assert "/disks/shop-volumes" not in program.read_azure()
+    tokens = {record["token"] for record in json.loads(program.read_azure())}
+    assert tokens == {"azure-native:resources:ResourceGroup", topology.SNAPSHOT}
 
 
 @pytest.mark.parametrize(

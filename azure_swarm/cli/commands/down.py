@@ -1,16 +1,13 @@
 """Destroy the stack."""
 
 from azure_swarm import operate
-from azure_swarm.arm import shares
 from azure_swarm.cli.commands import context_rm
-from azure_swarm.engine_api import disk
-from azure_swarm.operate import terminal
 from azure_swarm.operate.access import openssh
-from azure_swarm.operate.deployment import repairs, runs
+from azure_swarm.operate.deployment import disk_deletion, repairs, runs
 from azure_swarm.operate.display import runners
-from azure_swarm.operate.health import last_backup
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.releases import requests
 
 
 def run(stack: Stack) -> int:
@@ -35,11 +32,12 @@ def run(stack: Stack) -> int:
             if not openssh.leads_elsewhere(domain, access):
                 ours.add(domain)
 
-    for cluster in stack.list_clusters():
-        _warn_of_data_loss(cluster)
+    deletion = disk_deletion.DiskDeletion(stack)
+    deletion.announce()
     options = [] if stack.cloud.is_real else runs.choose_unattended_options(stack)
-    if code := runners.Summary(stack).destroy(options):
-        return code
+    with requests.Request(allow_data_loss=deletion.allowed).publish():
+        if code := runners.Summary(stack).destroy(options, deletion.save_unguarded):
+            return code
     if not stack.cloud.is_real:
         # Without --preserve-config, Pulumi would delete the stack's settings file,
         # which belongs to the repository.
@@ -51,32 +49,3 @@ def run(stack: Stack) -> int:
         context_rm.remove(domain)
     print(f"Destroyed stack {stack.name}.")
     return 0
-
-
-def _warn_of_data_loss(stack: Stack) -> None:
-    """Name the volumes that are deleted with the data disk, and the surviving backup."""
-    place = state.find_disk(stack.export)
-    if not place or not state.is_owned(
-        stack.whole_export, shares.find_holder(place["diskId"])
-    ):
-        return
-    last = last_backup.find(stack.swarm, stack.cloud)
-    backup = "There is no backup."
-    if last and last.error:
-        backup = f"The backups could not be listed. {last.error}"
-    elif last and last.name:
-        backup = f"The newest backup is {last}, and is not deleted."
-    volumes = (
-        ", ".join(sorted(disk.collect_volumes(place["services"]))) or "none in use"
-    )
-    group = (
-        "Pulumi only forgets the disk, but Azure deletes it with the resource group."
-    )
-    if shares.find_suffix(place["diskId"]):
-        group = "The existing resource group stays, with any backups and their Backup vault."
-    terminal.log(
-        f"Destroying the stack deletes the data disk with its volumes ({volumes}) and its "
-        f"before-up snapshots. {group}\n{backup} "
-        f"To keep the current data, first run '{stack.hints.make('backup')}'."
-    )
-    last_backup.warn_of_newer_volumes(stack, last)

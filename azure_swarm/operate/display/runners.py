@@ -3,7 +3,7 @@
 import contextlib
 import json
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import operate
@@ -61,10 +61,13 @@ class Summary:
         """
         return self._apply(["preview", *options], [*_UP, *options], "Change")
 
-    def destroy(self, options: Sequence[str]) -> int:
-        """Destroy the stack, after a confirmation as in `update`, and return the exit code."""
+    def destroy(self, options: Sequence[str], prepare: Callable[[], None]) -> int:
+        """Destroy the stack, and return the exit code.
+
+        `prepare` runs first, but after a confirmation as in `update`.
+        """
         preview = ["destroy", "--preview-only"]
-        if code := self._apply(preview, ["destroy", *options], "Destroy").code:
+        if code := self._apply(preview, ["destroy", *options], "Destroy", prepare).code:
             terminal.log(self.last_run.describe_failure("deletion"))
         return code
 
@@ -73,9 +76,14 @@ class Summary:
         return [text for text, found in self._shown.items() if found is severity]
 
     def _apply(
-        self, preview: Sequence[str], command: Sequence[str], verb: str
+        self,
+        preview: Sequence[str],
+        command: Sequence[str],
+        verb: str,
+        prepare: Callable[[], None] = lambda: None,
     ) -> pulumi_cli.Report:
         if "--yes" in command or messages.skips_confirmations():
+            prepare()
             return self._run(*command)
         reviewed = self._stack.public.whole_export
         if (report := self._run(*preview)).code:
@@ -84,6 +92,7 @@ class Summary:
         if not self._stack.cloud.confirm(f"{verb} stack {name}?"):
             raise operate.ToolError(f"The change to stack {name} was declined.")
         self._stack.public.require_unchanged(reviewed)
+        prepare()
         return self._run(*command, "--yes", "--skip-preview")
 
     def _run(self, *arguments: str) -> pulumi_cli.Report:

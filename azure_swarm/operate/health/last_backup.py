@@ -1,4 +1,4 @@
-"""Looks up the data disk's most recent backup, for `status`, `doctor` and `down`."""
+"""Looks up the data disk's most recent backup, for `status` and `doctor`."""
 
 import datetime
 from collections.abc import Mapping

@@ -70,6 +70,7 @@ _TEXTS = (
     "swarm:index:HostIdentity",
     "swarm:index:RandomToken",
     "swarm:index:FixedOutput",
+    "swarm:index:SnapshotOnDelete",
     "swarm:index:ServerCertificate",
 )
 # The type of a bookkeeping entry that a refresh does not modify. It stores the inputs

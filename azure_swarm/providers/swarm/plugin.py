@@ -40,6 +40,7 @@ from azure_swarm.providers.swarm.types import (
     nodes,
     registry_password,
     service,
+    snapshot_on_delete,
     swarm,
 )
 from azure_swarm.providers.swarm.volumes import managed_disk, snapshots
@@ -196,6 +197,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
             host_operators.HostOperators(source),
             attached_disk.AttachedDisk(source, azure, precaution),
             backup_schedule.BackupSchedule(azure),
+            snapshot_on_delete.SnapshotOnDelete(azure),
             container.Container(source),
             swarm.Swarm(source),
             nodes.SwarmNode(source),

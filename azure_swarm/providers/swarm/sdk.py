@@ -488,6 +488,29 @@ class BackupSchedule(base.Resource):
         super().__init__(name, args, opts)
 
 
+class SnapshotOnDeleteArgs(TypedDict):
+    """Arguments of `SnapshotOnDelete`."""
+
+    disk_id: pulumi.Input[str]
+    """The disk's Azure resource id. A change replaces the resource."""
+    volumes: pulumi.Input[Sequence[Any]]
+    """The volumes that the disk has ever stored."""
+    expendable: NotRequired[pulumi.Input[bool | None]]
+    """Whether the disk may go without a snapshot. Default no."""
+    trial: NotRequired[pulumi.Input[bool | None]]
+    """Whether the snapshot is deleted at once, because it only shows that a later one can be taken. Default no."""
+
+
+class SnapshotOnDelete(base.Resource):
+    """Takes a snapshot of a managed disk when this resource is deleted, and fails the deletion if it cannot. The
+    snapshot stays with the disk's backups. It uses the same Azure login as azure-native."""
+
+    token = "swarm:index:SnapshotOnDelete"
+
+    def __init__(self, name: str, args: SnapshotOnDeleteArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+        super().__init__(name, args, opts)
+
+
 class ContainerArgs(TypedDict):
     """Arguments of `Container`."""
 

@@ -59,6 +59,7 @@ _STATES: dict[str, dict[str, Any]] = {
         "sizeGib": 64,
         "services": {},
     },
+    "SnapshotOnDelete": {"diskId": "/d", "volumes": [], "trial": False},
     "HostOperators": {"host": "worker-0", "operators": {}},
     "BackupSchedule": {"diskId": "/d", "schedule": "0 3 * * *", "keepDays": 14},
     "HostText": {"host": "worker-0", "path": "/f", "text": "t"},

@@ -7,7 +7,7 @@ for a simple example, then `service`, which most updates go through.
 - Objects in it: `service`, `network` and `content` (configs and secrets). They share
   `objects`, which finds, adopts and deletes them.
 - Hosts: `host_ready`, `host_software`, `host_operators`, `host_text` and `container`.
-- The data disk: `attached_disk` and `backup_schedule`.
+- The data disk: `attached_disk`, `backup_schedule` and `snapshot_on_delete`.
 - Registries: `image_copy` and `registry_password`.
 - Values that exist only in the state: `keys`, `certificate` and `fixed_output`.
 

@@ -9,6 +9,7 @@ resource (types/attached_disk.py), and `ManagedDisk.attach` sends the request to
 - `disk_users` decides which services must stop, and `disk_services` stops and restarts them.
 - `disk_images` lets the new host pull their images first.
 - `snapshots` takes backups, and a snapshot before an update.
+- `last_snapshot` takes the backup that outlives the disk.
 - `backup_vault` manages the Azure Backup vault that takes scheduled backups.
 - `copies` asks the swarm and the hosts where data is actually stored.
 - `data_loss` uses those locations to decide whether a change would lose data.

@@ -1,7 +1,7 @@
 """Takes, lists and prunes snapshots of the data disk.
 
 Backups outlive the environment, because no Pulumi stack manages their resource groups. One
-group holds backups from the `backup` command, and another holds scheduled backups. The
+group holds those of `backup` and of a deleted disk, and another holds scheduled backups. The
 snapshots that `up` takes are in the disk's own resource group, and are deleted with it.
 
 If the stack does not own the disk's group, all three kinds are in that group, and our names end

@@ -1,0 +1,68 @@
+"""Decides and says what `down` keeps of a stack's data disks."""
+
+from azure_swarm import operate
+from azure_swarm.arm import shares
+from azure_swarm.engine_api import disk
+from azure_swarm.operate import settings_files, terminal
+from azure_swarm.operate.stack import state
+from azure_swarm.operate.stacks import Stack
+from azure_swarm.providers.swarm.volumes import last_snapshot
+
+_GUARD = "swarm:index:SnapshotOnDelete"
+_PLACE = "swarm:index:AttachedDisk"
+
+
+class DiskDeletion:
+    """The data disks that `down` is about to delete."""
+
+    def __init__(self, stack: Stack) -> None:
+        self._stack = stack
+        export = stack.public.whole_export
+        self._volumes: dict[str, list[str]] = {}
+        """The volumes that each disk has stored, by its id."""
+        for entry in state.list_current(export, _PLACE):
+            place = {**entry.get("outputs", {}), **entry["inputs"]}
+            disk_id = place["diskId"]
+            if state.is_owned(export, shares.find_holder(disk_id)):
+                known = disk.list_known_volumes(place)
+                self._volumes[disk_id] = known or [disk_id.rpartition("/")[2]]
+        guards = [entry["inputs"] for entry in state.list_current(export, _GUARD)]
+        self._volumes |= {guard["diskId"]: guard["volumes"] for guard in guards}
+        self._guards = {(guard["diskId"], guard["trial"]) for guard in guards}
+
+        self.allowed: list[str] | None = None
+        """The volumes that need no copy; None if only the last update of a program knows."""
+        if not stack.cloud.is_real:
+            self.allowed = [name for names in self._volumes.values() for name in names]
+        elif self._volumes and settings_files.runs_our_program(stack.project.folder):
+            self.allowed = settings_files.parse(stack.settings["allowDataLoss"])
+        self._expendable = {guard["diskId"] for guard in guards if guard["expendable"]}
+        if self.allowed is not None:
+            allows = set(self.allowed).issuperset
+            self._expendable = {
+                one for one in self._volumes if allows(self._volumes[one])
+            }
+
+    def announce(self) -> None:
+        """Name the volumes of each disk, and say whether a snapshot keeps them."""
+        for disk_id, volumes in self._volumes.items():
+            fate = "A last snapshot of it stays, like its backups."
+            if disk_id in self._expendable:
+                backup = self._stack.hints.make("backup")
+                fate = f"Only its backups stay. To keep the current data, first run '{backup}'."
+            if volumes:
+                terminal.log(
+                    f"Destroying the stack deletes the data disk with its volumes "
+                    f"({', '.join(volumes)}) and its before-up snapshots. {fate}"
+                )
+
+    def save_unguarded(self) -> None:
+        """Stand in for a `SnapshotOnDelete` that a failed update or 0.5.0 has not created."""
+        azure = self._stack.cloud.make_manager()
+        for disk_id in sorted(self._volumes.keys() - self._expendable):
+            volumes = self._volumes[disk_id]
+            if (disk_id, False) not in self._guards:
+                if text := operate.run(last_snapshot.keep(azure, disk_id, volumes)):
+                    terminal.log(text)
+            elif (disk_id, True) not in self._guards:
+                operate.run(last_snapshot.try_out(azure, disk_id, volumes))

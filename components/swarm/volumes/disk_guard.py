@@ -1,0 +1,87 @@
+"""Declares the resources that take a last snapshot before a data disk goes.
+
+Pulumi deletes in the reverse order of dependencies. One resource depends only on the disk, so its
+snapshot has the last writes of the hosts. The other depends on the services and on all else that
+follows the disk, so its trial fails before anything is deleted. The result depends on the previous
+state.
+"""
+
+from collections.abc import Mapping, Sequence
+
+import pulumi
+
+from azure_swarm import failures
+from azure_swarm.components import last_update
+from azure_swarm.components.swarm import swarm_cluster
+from azure_swarm.components.swarm.volumes import failover
+from azure_swarm.engine_api import disk
+from azure_swarm.providers.swarm import sdk
+
+
+def declare(
+    parent: pulumi.ComponentResource,
+    managed: pulumi.CustomResource,
+    node: sdk.SwarmNode,
+    cluster: swarm_cluster.SwarmCluster,
+    services: Mapping[str, Sequence[str]],
+    later: Sequence[pulumi.Resource],
+) -> None:
+    """Guard the disk `managed` of a `VolumeDisk`, which is attached to `node`.
+
+    `later` collects the resources that the program declares from the disk on.
+    """
+    name = parent.pulumi_resource_name
+    mounted = disk.collect_volumes(services)
+    previous = last_update.find(sdk.SnapshotOnDelete.token, f"{name}-last-snapshot")
+    stored = set(previous.get("volumes", ()))
+    if not previous and last_update.find_disk_gib(name):
+        # Nothing records what this disk has stored, so its name stands for unknown volumes.
+        known = disk.list_known_volumes(failover.find_attachment(name))
+        stored = mounted.union(known) or {name}
+
+    async def list_volumes() -> list[str]:
+        # Without its host, no service can write to the disk.
+        is_usable = await failures.list_succeeded([node])
+        return sorted(stored | mounted if is_usable else stored)
+
+    volumes: pulumi.Output[list[str]] = pulumi.Output.from_input(list_volumes())
+    args: sdk.SnapshotOnDeleteArgs = {
+        "disk_id": managed.id,
+        "volumes": volumes,
+        "expendable": volumes.apply(set(cluster.allow_data_loss).issuperset),
+    }
+    child = pulumi.ResourceOptions(parent=parent)
+    # `up APPLICATION` cannot create these resources, and would take that for a failure.
+    is_full = not cluster.update.request.application
+    if is_full or previous:
+        sdk.SnapshotOnDelete(f"{name}-last-snapshot", args, child)
+    if is_full or last_update.find(
+        sdk.SnapshotOnDelete.token, f"{name}-trial-snapshot"
+    ):
+        after: pulumi.Output[Sequence[pulumi.Resource]] = pulumi.Output.from_input(
+            _list_preceding(node, cluster, later)
+        )
+        last = child.merge(pulumi.ResourceOptions(depends_on=after))
+        trial = sdk.SnapshotOnDelete(
+            f"{name}-trial-snapshot", {**args, "trial": True}, last
+        )
+        # Otherwise the trial and a service that depends on the disk would wait for each other.
+        parent._childResources.remove(trial)
+
+
+def omit_guards(resources: Sequence[pulumi.Resource]) -> list[pulumi.Resource]:
+    """Return the resources that others may wait for. A trial waits for those others itself."""
+    return [one for one in resources if not isinstance(one, sdk.SnapshotOnDelete)]
+
+
+async def _list_preceding(
+    node: sdk.SwarmNode,
+    cluster: swarm_cluster.SwarmCluster,
+    later: Sequence[pulumi.Resource],
+) -> Sequence[pulumi.Resource]:
+    # By the time the host has joined, the program has declared everything.
+    await node.urn.future()
+    if cluster.update.request.application:
+        # Pulumi keeps the stored dependencies of a resource that is not a target.
+        return await cluster.record.stop_after_failure([])
+    return await failures.list_succeeded(omit_guards(later))

@@ -1,0 +1,242 @@
+"""A data disk never goes without a copy, unless `allowDataLoss` lists its volumes."""
+
+import json
+import re
+from unittest import mock
+
+import pytest
+
+from azure_swarm.operate import clouds
+from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.transport import resource_manager
+from azure_swarm.providers.swarm.types import host_ready
+from azure_swarm.providers.swarm.volumes import managed_disk
+from azure_swarm.sandbox import rights, store, topology
+from tests import checkout
+from tests.team import notes, released_version, starting_points, test_shared_group
+from tests.team.own_programs import DB, WEB, Program
+
+_CLUSTER = 'Cluster("c", ARGS)'
+_COMPONENTS = (checkout.ROOT / "examples/components/__main__.py").read_text()
+_DESTROY = "destroy --yes --skip-preview"
+
+
+@pytest.fixture
+@starting_points.shared
+def ada(fast_lab):
+    checkout = fast_lab.start({"db": notes.DATABASE}, volumes=notes.VOLUMES)
+    checkout.must("up --yes")
+    return checkout
+
+
+def _list_records(lab, token):
+    return store.Store(lab._records).list_of(token)
+
+
+def _list_copies(lab):
+    return [record.id for record in _list_records(lab, topology.SNAPSHOT)]
+
+
+def _deny_other_groups(person):
+    """Give a person a role on the stack's own resource group alone."""
+    (disk,) = _list_records(person.lab, topology.DISK)
+    person.variables[rights.SCOPES] = disk.id.partition("/providers/")[0]
+
+
+def _unwrap(text):
+    return " ".join(text.split())
+
+
+def test_a_removed_cluster_leaves_a_snapshot_with_its_last_writes(lab):
+    program = Program(lab, _CLUSTER, db=DB)
+    program.up()
+    take = managed_disk.ManagedDisk.take_snapshot
+    machines = []
+
+    async def count_machines(disk, snapshot_id):
+        machines.append(len(_list_records(lab, topology.MACHINE)))
+        return await take(disk, snapshot_id)
+
+    program.write("")
+    with mock.patch.object(managed_disk.ManagedDisk, "take_snapshot", count_machines):
+        text = program.up()
+
+    (copy,) = _list_copies(lab)
+    assert machines == [2, 0]
+    assert _list_records(lab, topology.DISK) == []
+    assert "keeps the data disk's volumes: notes_data. It costs about 0.05 USD" in text
+    assert f"az snapshot delete --ids {copy}" in text
+
+    name, source = re.search(r"from it, set (\w+) to (\S+)", text).groups()
+    program.write(f'Cluster("c", ARGS | {{"{name}": "{source}"}})')
+    program.up()
+    (disk,) = _list_records(lab, topology.DISK)
+    assert disk.inputs["creationData"]["sourceResourceId"] == copy
+
+
+@pytest.mark.parametrize(
+    "code",
+    [_CLUSTER, pytest.param(_COMPONENTS, marks=pytest.mark.long)],
+    ids=["cluster", "components"],
+)
+def test_without_the_right_destroy_deletes_nothing_and_both_ways_work(lab, code):
+    program = Program(lab, code, web=WEB, db=DB)
+    program.up()
+    urns = program.list_urns()
+    records = lab._records.read_text()
+    _deny_other_groups(program.ada)
+
+    text = _unwrap(program.pulumi(_DESTROY, fails=True))
+
+    assert program.list_urns() == urns
+    assert lab._records.read_text() == records
+    assert re.search(
+        r"right to create snapshots in the resource group \S+-backups", text
+    )
+    advice = r"set allow_data_loss to (\[.*?\]), and deploy the cluster"
+    volumes = re.search(advice, text)[1]
+    assert json.loads(volumes) == ["notes_data"]
+    consent = f'"allow_data_loss": {volumes}'
+    code = code.replace("ARGS", f"ARGS | {{{consent}}}")
+    program.write(code.replace('"managers":', f'{consent}, "managers":'))
+    program.up()
+    program.pulumi(_DESTROY)
+    assert json.loads(lab._records.read_text()) == []
+
+
+def test_down_says_what_it_keeps_and_backups_finds_it(ada):
+    unconfirmed = ada.run("down")
+    assert unconfirmed.code != 0
+    assert "deletes the data disk with its volumes (notes_data)" in unconfirmed.text
+    assert "A last snapshot of it stays" in unconfirmed.text
+    assert _list_copies(ada.lab) == []
+
+    destroyed = ada.must("down --yes")
+
+    (copy,) = _list_copies(ada.lab)
+    assert f"az snapshot delete --ids {copy}" in _unwrap(destroyed.text)
+    assert f"storageSource: {copy}" in ada.must("backups").text
+
+
+def test_down_follows_the_setting_without_an_update(ada):
+    records = ada.lab._records.read_text()
+    _deny_other_groups(ada)
+
+    refused = ada.run("down --yes")
+
+    assert refused.code != 0
+    assert ada.lab._records.read_text() == records
+    advice = r"set allowDataLoss to (\[.*?\])\. Then repeat"
+    ada.set(
+        "dev", allowDataLoss=json.loads(re.search(advice, _unwrap(refused.text))[1])
+    )
+    assert "Only its backups stay" in ada.must("down --yes").text
+    assert json.loads(ada.lab._records.read_text()) == []
+
+
+def test_a_consent_that_was_withdrawn_since_the_last_update_does_not_count(ada):
+    ada.set("dev", allowDataLoss=["notes_data"])
+    ada.must("up --yes")
+    ada.set("dev", allowDataLoss=None)
+
+    ada.must("down --yes")
+
+    assert len(_list_copies(ada.lab)) == 1
+
+
+def test_a_volume_that_no_service_mounts_any_more_still_gets_its_copy(ada):
+    ada.compose(
+        {"db": notes.DATABASE, "box": DB | {"volumes": ["new:/data"]}},
+        volumes={"data": {}, "new": {}},
+    )
+    ada.must("up --yes")
+    ada.compose({"box": DB | {"volumes": ["new:/data"]}}, volumes={"new": {}})
+    ada.must("up --yes")
+    ada.set("dev", allowDataLoss=["notes_new"])
+
+    text = ada.must("down --yes").text
+
+    assert "volumes: notes_data, notes_new" in _unwrap(text)
+    assert len(_list_copies(ada.lab)) == 1
+
+
+def test_the_snapshot_needs_no_host(ada):
+    ada.lab.machines["dev"].all.clear()
+
+    ada.must("down --yes")
+
+    assert len(_list_copies(ada.lab)) == 1
+
+
+def test_a_disk_that_no_service_has_used_needs_no_snapshot(fast_lab):
+    ada = fast_lab.start({"db": notes.DATABASE}, volumes=notes.VOLUMES)
+    failure = kit.ResourceError("The host has not booted.")
+    with mock.patch.object(host_ready.HostReady, "create", side_effect=failure):
+        assert ada.run("up --yes").code
+    assert _list_records(fast_lab, topology.DISK)
+
+    ada.must("down --yes")
+
+    assert json.loads(fast_lab._records.read_text()) == []
+
+
+def test_a_stack_whose_first_release_has_failed_is_guarded(any_lab):
+    program = Program(any_lab, _CLUSTER, db=DB, web=WEB | {"image": "nginx:broken"})
+    program.up(fails=True)
+
+    program.pulumi(_DESTROY)
+
+    assert len(_list_copies(any_lab)) == 1
+
+
+def test_a_disk_that_is_gone_already_does_not_block_down(ada):
+    gone = resource_manager.RequestRefused(404, "ResourceNotFound")
+
+    with mock.patch.object(managed_disk.ManagedDisk, "read", side_effect=gone):
+        ada.must("down --yes")
+
+    assert json.loads(ada.lab._records.read_text()) == []
+
+
+def test_the_sandbox_keeps_nothing(ada):
+    with mock.patch.object(clouds.Azure, "is_real", False):
+        ada.must("down --yes")
+
+    assert json.loads(ada.lab._records.read_text()) == []
+
+
+def test_in_an_existing_group_the_snapshot_stays_in_that_group(fast_lab):
+    ada = test_shared_group.start(fast_lab)
+    theirs = set(_list_copies(fast_lab))
+    ada.must("up --yes")
+
+    ada.must("down --yes")
+
+    (copy,) = set(_list_copies(fast_lab)) - theirs
+    assert test_shared_group.list_backups(ada) == [copy]
+
+
+def test_a_service_may_depend_on_the_disk_and_on_its_cluster(any_lab):
+    code = """
+    cluster = Cluster("c", ARGS)
+    model = read_compose_files("more", ["more.yaml"]).model
+    after = pulumi.ResourceOptions(depends_on=[cluster, cluster.disk])
+    ComposeStack("more", {"cluster": cluster.swarm, "model": model}, after)
+    """
+    program = Program(any_lab, code, db=DB)
+    program.ada.write("deploy/more.yaml", "services: {api: {image: 'nginx:1.27'}}")
+
+    program.up()
+
+    assert len(program.machines.swarm.objects.list_specs()) == 2
+
+
+def test_down_keeps_a_copy_of_a_stack_that_0_5_0_has_deployed(lab, tmp_path_factory):
+    old = released_version.ReleasedVersion("b4495a7", tmp_path_factory.mktemp("old"))
+    ada = old.start(lab, {"db": notes.DATABASE}, volumes=notes.VOLUMES)
+    old.must(ada, "up --yes")
+
+    text = ada.must("down --yes").text
+
+    (copy,) = _list_copies(lab)
+    assert f"az snapshot delete --ids {copy}" in text
