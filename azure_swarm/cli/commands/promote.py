@@ -98,7 +98,7 @@ def _print_plan(
     if code or not preview.plan:
         raise operate.ToolError(preview.last_run.describe_failure("preview"))
 
-    steps = [{"op": step.operation, "urn": step.urn} for step in preview.plan.steps]
+    steps = [(step.operation, step.urn) for step in preview.plan.steps]
     report = plan.make_report(running, steps) | {
         "release": release.number,
         "warnings": [*warnings, *preview.list_messages(events.Severity.WARNING)],

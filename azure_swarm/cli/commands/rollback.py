@@ -55,8 +55,7 @@ def run(
     summary = _summarize(stack, plan)
     running = image_plans.list_digests(planner.survey.images)
     if as_json:
-        urns = [planner.entries[name]["urn"] for name in plan.steps]
-        steps = [{"op": "update", "urn": urn} for urn in urns]
+        steps = [("update", planner.entries[name]["urn"]) for name in plan.steps]
         number = max(target.number for target in plan.targets.values())
         print(
             json.dumps(

@@ -34,7 +34,7 @@ class Plan:
     def make_report(
         self,
         running: Mapping[str, str],
-        steps: Iterable[Mapping[str, str]],
+        steps: Iterable[tuple[str, str]],
     ) -> dict[str, Any]:
         """Return the JSON report of the images and of the changes in a Pulumi preview."""
         images = {
@@ -45,11 +45,7 @@ class Plan:
             }
             for service, digest in self.digests.items()
         }
-        changes = [
-            {"operation": step["op"], "resource": step["urn"]}
-            for step in steps
-            if step["op"] not in ("same", "read")
-        ]
+        changes = [{"operation": verb, "resource": urn} for verb, urn in steps]
         return {"images": images, "remark": self.remark, "changes": changes}
 
 
