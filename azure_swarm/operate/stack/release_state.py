@@ -213,11 +213,12 @@ class Edit:
     """An editable copy of a stack's Pulumi state, in which only one cluster's resources change."""
 
     def __init__(self, whole_export: Any, export: Any) -> None:
-        self.result = copy.deepcopy(whole_export)
+        self.result: dict[str, Any] = copy.deepcopy(whole_export)
         self._own = {entry["urn"] for entry in state.list_entries(export)}
 
     @property
-    def _cluster(self) -> Any:
+    def cluster(self) -> Any:
+        """A view of the cluster's entries in the copy."""
         entries = state.list_entries(self.result)
         own = [entry for entry in entries if entry["urn"] in self._own]
         return {"deployment": {"resources": own}}
@@ -225,8 +226,8 @@ class Edit:
     def set_record(self, source: record.Record) -> None:
         """Store the release record, and add its Pulumi component if the state is missing it."""
         # After an interrupted move of the component, the state also has the old one.
-        swarm, *_ = state.list_ours(self._cluster, "SwarmCluster")
-        if not state.list_current(self._cluster, storage.TYPE):
+        swarm, *_ = state.list_ours(self.cluster, "SwarmCluster")
+        if not state.list_current(self.cluster, storage.TYPE):
             name = storage.make_name(state.get_name(swarm["urn"]))
             urn = f"{swarm['urn'].rpartition('::')[0]}${storage.TYPE}::{name}"
             entry = {
@@ -237,37 +238,37 @@ class Edit:
             }
             state.list_entries(self.result).append(entry)
             self._own.add(urn)
-        for entry in state.list_current(self._cluster, storage.TYPE):
+        for entry in state.list_current(self.cluster, storage.TYPE):
             entry["outputs"] = storage.encode(source, state.make_secret)
 
     def set_service(self, name: str, spec: ApiObject) -> None:
         """Replace a service's spec in the state, and mark its rollback as unfinished."""
-        entry = index_services(self._cluster)[name]
+        entry = index_services(self.cluster)[name]
         entry["initErrors"] = [_UNFINISHED]
         entry["inputs"]["spec"] = spec
 
     def set_exported_image(self, name: str, image: str) -> None:
         """Change a service's image in the stack outputs, which `status` and other stacks read."""
-        (root,) = state.list_current(self._cluster, "pulumi:pulumi:Stack")
+        (root,) = state.list_current(self.cluster, "pulumi:pulumi:Stack")
         application, _, key = name.partition("_")
         services = root["outputs"]["stacks"].setdefault(application, {})
         services[key] = image
         # The registry has several addresses, and an image may have the cluster's prefix.
-        urn = index_services(self._cluster)[name]["urn"]
+        urn = index_services(self.cluster)[name]["urn"]
         built = root["outputs"]["images"]
         for alias in built.keys() & {name, state.get_name(urn)}:
             built[alias] = f"{built[alias].partition('/')[0]}/{image.partition('/')[2]}"
 
     def find_config(self, content: Mapping[str, Any]) -> Entry | None:
         """Return the outputs of the swarm config with this content, or None if there is none."""
-        for entry in state.list_current(self._cluster, _CONFIG):
+        for entry in state.list_current(self.cluster, _CONFIG):
             if versions.select_content(state.reveal(entry["inputs"])) == content:
                 return dict(entry["outputs"])
         return None
 
     def add_config(self, service: str, config: Entry, outputs: Entry) -> None:
         """Add a recreated swarm config to the state, so that `up` deletes it once it is unused."""
-        user = index_services(self._cluster)[service]
+        user = index_services(self.cluster)[service]
         content = versions.select_content(config)
         name = storage.make_config_name(state.get_name(user["parent"]), content)
         urn = f"{user['urn'].rpartition(SERVICE)[0]}{_CONFIG}::{name}"

@@ -5,12 +5,11 @@ the old host. `finish` records that the `storage` label has followed. If the mov
 interrupted in between, the next `recover` or `up` completes it.
 """
 
-import copy
 from typing import Any
 
 from azure_swarm.boot import host_names
 from azure_swarm.engine_api import disk, homes
-from azure_swarm.operate.stack import state
+from azure_swarm.operate.stack import release_state, state
 
 _DISK = "swarm:index:AttachedDisk"
 _NODE = "swarm:index:SwarmNode"
@@ -21,8 +20,8 @@ def begin(
     whole_export: Any, export: Any, host: str, machine_id: str, zone: str
 ) -> dict[str, Any]:
     """Return a copy of the Pulumi state that assigns a cluster's data disk to a new host."""
-    result, cluster = _copy(whole_export, export)
-    (attachment,) = state.list_current(cluster, _DISK)
+    edit = release_state.Edit(whole_export, export)
+    (attachment,) = state.list_current(edit.cluster, _DISK)
     before = attachment["inputs"]
     if before["host"] != host:
         left = {
@@ -33,21 +32,21 @@ def begin(
         changes = {"host": host, "machineId": machine_id, "zone": zone}
         for part in ("inputs", "outputs"):
             attachment[part] |= {**changes, disk.FORMER_HOSTS: former}
-    return result
+    return edit.result
 
 
 def finish(whole_export: Any, export: Any, host: str) -> dict[str, Any]:
     """Return a copy of the Pulumi state with a cluster's `storage` node label moved to a host."""
-    result, cluster = _copy(whole_export, export)
+    edit = release_state.Edit(whole_export, export)
     for part in ("inputs", "outputs"):
-        for entry in state.list_current(cluster, _NODE):
+        for entry in state.list_current(edit.cluster, _NODE):
             node = entry[part]
             labels = node.get("labels") or {}
             node["labels"] = homes.set_storage_label(labels, node["host"] == host)
-        for entry in state.list_current(cluster, _SWARM):
+        for entry in state.list_current(edit.cluster, _SWARM):
             for name, spec in entry[part].get("nodes", {}).items():
                 spec["Labels"] = homes.set_storage_label(spec["Labels"], name == host)
-    return result
+    return edit.result
 
 
 def list_labelled(swarm: state.DesiredSwarm) -> list[str]:
@@ -68,11 +67,3 @@ def was_left(swarm: state.DesiredSwarm, host: str) -> bool:
 def find_abandoned_host(swarm: state.DesiredSwarm) -> str:
     """Return the host that an unfinished move takes the data disk from, or an empty string."""
     return next((host for host in list_labelled(swarm) if was_left(swarm, host)), "")
-
-
-def _copy(whole_export: Any, export: Any) -> tuple[dict[str, Any], Any]:
-    """Return a copy of a whole state, and a view of one cluster's entries in that copy."""
-    result = copy.deepcopy(whole_export)
-    urns = {entry["urn"] for entry in state.list_entries(export)}
-    own = [entry for entry in state.list_entries(result) if entry["urn"] in urns]
-    return result, {"deployment": {"resources": own}}
