@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from azure_swarm import operate
 from azure_swarm.engine_api import disk
 from azure_swarm.operate import clouds, terminal
+from azure_swarm.operate.azure import backups
 from azure_swarm.operate.health.observations import LastBackup
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
@@ -25,12 +26,8 @@ def find(desired: state.DesiredSwarm, cloud: clouds.Cloud) -> LastBackup | None:
 
     async def ask_azure() -> LastBackup:
         azure = cloud.make_manager()
-        listed = await snapshots.list_snapshots(
-            azure,
-            disk_id,
-            snapshots.make_backup_group(disk_id),
-            snapshots.make_schedule_group(disk_id),
-        )
+        group_ids = backups.list_groups(disk_id)
+        listed = await snapshots.list_snapshots(azure, disk_id, *group_ids)
         found = [backup for backup in listed if not backup.is_of_update]
         idle = datetime.timedelta()
         if desired.backups:
