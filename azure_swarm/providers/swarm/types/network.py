@@ -15,11 +15,9 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services import networks
 from azure_swarm.providers.swarm.transport import waiting
-from azure_swarm.providers.swarm.transport.hosts import EngineError
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
-    ignore_missing,
 )
 from azure_swarm.providers.swarm.types import objects
 
@@ -245,19 +243,7 @@ class Network(kit.ResourceType):
     ) -> None:
         """Delete the network as soon as no task is attached to it."""
         client = self._client.get()
-
-        async def probe(waiter: waiting.Waiter) -> bool | None:
-            path = f"/networks/{resource_id}"
-            try:
-                await ignore_missing(client.request("DELETE", path))
-            except EngineError as error:
-                # A task that is shutting down uses its network for a moment.
-                if _IN_USE not in str(error):
-                    raise
-                waiter.last_seen = str(error)
-                return None
-            return True
-
+        path = f"/networks/{resource_id}"
         with objects.gone_with_swarm(client):
             application = names.get_stack(state.get("spec", {}).get("Labels"))
             if application:
@@ -270,12 +256,10 @@ class Network(kit.ResourceType):
                 )
 
             context.progress("waiting for its last tasks to end")
+            what = f"network '{state['name']}' to be unused"
+            waiter = waiting.Waiter(what, _DELETE_SECONDS)
             try:
-                await waiting.wait_for(
-                    f"network '{state['name']}' to be unused",
-                    probe,
-                    seconds=_DELETE_SECONDS,
-                )
+                await objects.delete_when_unused(client, path, waiter, retry_on=_IN_USE)
             except waiting.DeadlineReached as error:
                 sentence = "Disconnect the containers that do not belong to the stack."
                 raise kit.ResourceError(f"{error} {sentence}") from error

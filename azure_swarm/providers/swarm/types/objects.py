@@ -191,22 +191,30 @@ async def note_leftover(
     await source.try_read(note)
 
 
+async def delete_when_unused(
+    client: SwarmClient, path: str, waiter: waiting.Waiter, *, retry_on: str = ""
+) -> None:
+    """Delete an object. Retry after Docker's errors that contain `retry_on`, by default all."""
+    while True:
+        try:
+            await ignore_missing(client.request("DELETE", path))
+            return
+        except EngineError as error:
+            # A task that is shutting down still uses the object for a moment.
+            if retry_on not in str(error):
+                raise
+            waiter.last_seen = str(error)
+        await waiter.pause()
+
+
 async def _delete_superseded(
     client: SwarmClient,
     path: str,
     warn: Callable[[str], None],
 ) -> None:
-    async def probe(waiter: waiting.Waiter) -> bool | None:
-        try:
-            await ignore_missing(client.request("DELETE", path))
-        except EngineError as error:
-            # A task that is shutting down still uses the object for a moment.
-            waiter.last_seen = str(error)
-            return None
-        return True
-
+    waiter = waiting.Waiter(f"{path} to be unused", _SWEEP_SECONDS)
     try:
-        await waiting.wait_for(f"{path} to be unused", probe, seconds=_SWEEP_SECONDS)
+        await delete_when_unused(client, path, waiter)
     except waiting.DeadlineReached:
         # Something other than a service uses the object. Retry after the next service is
         # deployed.
