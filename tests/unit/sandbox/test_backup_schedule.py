@@ -319,7 +319,7 @@ def test_a_vault_in_another_region_is_refused_until_an_owner_deletes_it(
 
 
 def test_azure_itself_refuses_a_vault_in_another_region(moved, monkeypatch):
-    monkeypatch.setattr(backup_vault, "_normalize_region", lambda _region: "")
+    monkeypatch.setattr(backup_vault.regions, "normalize", lambda _region: "")
 
     with pytest.raises(kit.ResourceError, match="must be in the same region"):
         create()

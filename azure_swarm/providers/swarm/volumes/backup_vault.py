@@ -7,7 +7,7 @@ group.
 import asyncio
 import uuid
 
-from azure_swarm.arm import disk_backup, shares
+from azure_swarm.arm import disk_backup, regions, shares
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager, waiting
 from azure_swarm.providers.swarm.volumes import managed_disk, snapshots
@@ -102,7 +102,7 @@ class BackupVault:
 
     def _require_region(self, vault_region: str, disk_region: str) -> None:
         """Raise a `ResourceError` if an earlier environment left the vault in another region."""
-        if _normalize_region(vault_region) == _normalize_region(disk_region):
+        if regions.normalize(vault_region) == regions.normalize(disk_region):
             return
         raise kit.ResourceError(
             "No backups are scheduled: an earlier environment left its Backup vault in "
@@ -204,8 +204,3 @@ class BackupVault:
         body: kit.Plain | None = None,
     ) -> kit.Plain:
         return await self._azure.send(method, path, body, version=_VERSION)
-
-
-def _normalize_region(region: str) -> str:
-    """Return a region's name, which Azure may also write as "North Europe"."""
-    return region.replace(" ", "").lower()
