@@ -319,7 +319,7 @@ class Cluster(pulumi.ComponentResource):
         baseline = self._scope.make_baseline(self._applications, self._forwarding)
         parts = disk_guard.omit_guards(declared)
         self.swarm.record.expect(baseline, parts, self._applications.sources)
-        self._create_lock(declared, order, new_paths)
+        self._create_lock(parts, order, new_paths)
         # Pulumi replaces a dependency on a component with dependencies on these resources.
         self._childResources.update(parts)
         self.register_outputs(
@@ -746,7 +746,6 @@ class Cluster(pulumi.ComponentResource):
         for name, stack in self.applications.items():
             if name not in order or order[name]:
                 dependents += stack.services.values()
-        declared = list(declared)
         after = self._scope.list_before_lock(self.swarm, declared, dependents)
         cluster_lock = lock.StackLock(
             f"{self._prefix}cluster-lock",

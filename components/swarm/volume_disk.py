@@ -16,7 +16,13 @@ from azure_swarm import (
     wording,
 )
 from azure_swarm.arm import shares
-from azure_swarm.components import inputs, last_update, stack_hints, validators
+from azure_swarm.components import (
+    inputs,
+    last_update,
+    part_options,
+    stack_hints,
+    validators,
+)
 from azure_swarm.components.azure import names, resources
 from azure_swarm.components.host import container_host, plans
 from azure_swarm.components.swarm import swarm_cluster
@@ -291,7 +297,10 @@ class VolumeDisk(pulumi.ComponentResource):
             retain_on_delete=True,
         )
         self.place = sdk.AttachedDisk(f"{name}-place", place_args, on_swarm)
-        disk_guard.declare(self, managed, node, cluster, services, later)
+        protect = part_options.is_protected(pulumi.ResourceOptions(parent=place.group))
+        disk_guard.declare(
+            self, managed, node, cluster, services, later, protect=protect
+        )
         earlier_id: pulumi.Output[str] | None = None
         if "diskId" in previous:
             earlier_id = pulumi.Output.from_input(

@@ -231,6 +231,26 @@ def test_a_service_may_depend_on_the_disk_and_on_its_cluster(any_lab):
     assert len(program.machines.swarm.objects.list_specs()) == 2
 
 
+@pytest.mark.parametrize("protect", [False, pytest.param(True, marks=pytest.mark.long)])
+def test_one_application_is_released_beside_later_resources(lab, protect):
+    code = f"""
+    for name in ("east", "west"):
+        Cluster(name, ARGS | {{"protect": {protect}}})
+    sdk.RandomToken("later", {{"length": 32}})
+    """
+    program = Program(lab, code, web=WEB, db=DB)
+    program.up()
+    urns = program.list_urns()
+    program.compose(web=WEB | {"image": "nginx:1.28"}, db=DB)
+
+    program.ada.must("up notes --yes")
+
+    assert program.list_urns() == urns
+    assert _list_copies(lab) == []
+    for machines in lab._machines_by_ca.values():
+        assert "nginx:1.28" in json.dumps(machines.swarm.objects.list_specs())
+
+
 def test_down_keeps_a_copy_of_a_stack_that_0_5_0_has_deployed(lab, tmp_path_factory):
     old = released_version.ReleasedVersion("b4495a7", tmp_path_factory.mktemp("old"))
     ada = old.start(lab, {"db": notes.DATABASE}, volumes=notes.VOLUMES)

@@ -93,25 +93,23 @@ class Exposure:
         undecided = []
         advised = set(self.public)
         reasons = []
+        closed = self._published - self.public
         for (name, _), ports in self._groups.items():
             unlisted = {
                 port.key: port
                 for port in ports
-                if port.key in self._published - self.public
-                if not port.is_local or port.key in self._before
+                if port.key in closed
+                and (not port.is_local or port.key in self._before)
             }
             if not unlisted:
                 continue
             undecided.append(f"{_name(unlisted)} of {name}")
-            for reason, keys in self._index_by_objection(
-                name, unlisted.values()
-            ).items():
-                if reason:
-                    reasons.append(
-                        f" That list leaves out {_name(keys)} of {name}, {reason}."
-                    )
-                else:
-                    advised |= keys
+            by_reason = self._index_by_objection(name, unlisted.values())
+            advised |= by_reason.pop("", set())
+            reasons += [
+                f" That list leaves out {_name(keys)} of {name}, {reason}."
+                for reason, keys in by_reason.items()
+            ]
         if undecided:
             raise inputs.ComponentError(
                 f"Without {wording.spell('the setting publicPorts')}, only TCP ports 80 and 443 "

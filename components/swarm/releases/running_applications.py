@@ -13,6 +13,9 @@ from azure_swarm.components import last_update
 from azure_swarm.engine_api import Service
 from azure_swarm.providers.swarm import sdk
 
+# Such a resource may itself wait for the resources that are declared after it.
+_WAIT_FOR_LATER = ("azure-swarm:components:StackLock", sdk.SnapshotOnDelete.token)
+
 
 def index_services(component: str) -> dict[str, Service]:
     """Return the deployed services of a `ComposeStack` by their names in the compose file."""
@@ -71,8 +74,7 @@ def register_serially_after(first: pulumi.Resource) -> None:
         if asyncio.current_task() is not program:
             return None
         turn: pulumi.Output[Any] = pulumi.Output.from_input(wait_for(chain[-1]))
-        # The stack's lock itself waits for the resources that are declared after it.
-        if args.type_ != "azure-swarm:components:StackLock":
+        if args.type_ not in _WAIT_FOR_LATER:
             chain.append(args.resource)
         options = args.opts.merge(pulumi.ResourceOptions(depends_on=turn))
         return pulumi.ResourceTransformationResult(args.props, options)

@@ -7,6 +7,7 @@ state.
 """
 
 from collections.abc import Mapping, Sequence
+from typing import Any
 
 import pulumi
 
@@ -24,15 +25,20 @@ def declare(
     node: sdk.SwarmNode,
     cluster: swarm_cluster.SwarmCluster,
     services: Mapping[str, Sequence[str]],
-    later: Sequence[pulumi.Resource],
+    later: list[pulumi.Resource],
+    *,
+    protect: bool,
 ) -> None:
     """Guard the disk `managed` of a `VolumeDisk`, which is attached to `node`.
 
-    `later` collects the resources that the program declares from the disk on.
+    `later` collects the resources that the program declares from the disk on. No lock can precede
+    the trial, so a protected cluster must `protect` it too.
     """
     name = parent.pulumi_resource_name
     mounted = disk.collect_volumes(services)
-    previous = last_update.find(sdk.SnapshotOnDelete.token, f"{name}-last-snapshot")
+    last_name = f"{name}-last-snapshot"
+    trial_name = f"{name}-trial-snapshot"
+    previous = last_update.find(sdk.SnapshotOnDelete.token, last_name)
     stored = set(previous.get("volumes", ()))
     if not previous and last_update.find_disk_gib(name):
         # Nothing records what this disk has stored, so its name stands for unknown volumes.
@@ -50,23 +56,18 @@ def declare(
         "volumes": volumes,
         "expendable": volumes.apply(set(cluster.allow_data_loss).issuperset),
     }
-    child = pulumi.ResourceOptions(parent=parent)
     # `up APPLICATION` cannot create these resources, and would take that for a failure.
     is_full = not cluster.update.request.application
     if is_full or previous:
-        sdk.SnapshotOnDelete(f"{name}-last-snapshot", args, child)
-    if is_full or last_update.find(
-        sdk.SnapshotOnDelete.token, f"{name}-trial-snapshot"
-    ):
-        after: pulumi.Output[Sequence[pulumi.Resource]] = pulumi.Output.from_input(
-            _list_preceding(node, cluster, later)
-        )
-        last = child.merge(pulumi.ResourceOptions(depends_on=after))
-        trial = sdk.SnapshotOnDelete(
-            f"{name}-trial-snapshot", {**args, "trial": True}, last
-        )
+        opts = pulumi.ResourceOptions(parent=parent, replace_on_changes=["diskId"])
+        sdk.SnapshotOnDelete(last_name, args, opts)
+    if is_full or last_update.find(sdk.SnapshotOnDelete.token, trial_name):
+        after: Any = pulumi.Output.from_input(_list_preceding(node, cluster, later))
+        opts = pulumi.ResourceOptions(parent=parent, depends_on=after, protect=protect)
+        trial = sdk.SnapshotOnDelete(trial_name, {**args, "trial": True}, opts)
         # Otherwise the trial and a service that depends on the disk would wait for each other.
         parent._childResources.remove(trial)
+        later.remove(trial)
 
 
 def omit_guards(resources: Sequence[pulumi.Resource]) -> list[pulumi.Resource]:
@@ -81,7 +82,8 @@ async def _list_preceding(
 ) -> Sequence[pulumi.Resource]:
     # By the time the host has joined, the program has declared everything.
     await node.urn.future()
+    succeeded = await failures.list_succeeded(later)
     if cluster.update.request.application:
         # Pulumi keeps the stored dependencies of a resource that is not a target.
         return await cluster.record.stop_after_failure([])
-    return await failures.list_succeeded(omit_guards(later))
+    return succeeded

@@ -62,6 +62,7 @@ _ARGS: dict[str, dict[str, Any]] = {
         "services": {},
     },
     "HostOperators": {"host": "h", "operators": {}},
+    "SnapshotOnDelete": {"disk_id": "d", "volumes": []},
     "BackupSchedule": {"disk_id": "d", "schedule": "0 3 * * *", "keep_days": 14},
     "HostText": {"host": "h", "path": "/f", "text": "t"},
     "Container": {"host": "h", "name": "c", "spec": {}},

@@ -19,7 +19,7 @@ class SnapshotOnDelete(keys.StateOnly):
     )
     inputs = {
         "diskId": kit.Property(
-            "string", "The disk's Azure resource id.", required=True, replaces=True
+            "string", "The disk's Azure resource id.", required=True
         ),
         "volumes": kit.Property(
             "array", "The volumes that the disk has ever stored.", required=True
