@@ -32,6 +32,7 @@ from azure_swarm.components.registry import (
 from azure_swarm.components.swarm import (
     applications,
     compose_stack,
+    disk_guard,
     password_check,
     swarm_cluster,
     volume_disk,
@@ -46,12 +47,7 @@ from azure_swarm.components.swarm.releases import (
 from azure_swarm.components.swarm.scopes import full, requirements, single
 from azure_swarm.components.swarm.services import schedules
 from azure_swarm.components.swarm.sites import built_in, prerequisites, route_changes
-from azure_swarm.components.swarm.volumes import (
-    disk_guard,
-    disk_volumes,
-    failover,
-    image_volumes,
-)
+from azure_swarm.components.swarm.volumes import disk_volumes, failover, image_volumes
 from azure_swarm.compose import env_sources
 from azure_swarm.engine_api import ApiObject, disk, homes
 from azure_swarm.releases import requests, updates
@@ -699,7 +695,7 @@ class Cluster(pulumi.ComponentResource):
         for application, used in order.items():
             name = f"{self._prefix}{application}"
             args: compose_stack.ComposeStackArgs = {
-                **inputs.select(compose_stack.ServiceInputs, self._args),
+                **inputs.select(compose_stack.ServiceInputs, self._args),  # type: ignore[typeddict-item]
                 **inputs.select(compose_stack.ImageInputs, self._args),
                 "cluster": self.swarm,
                 "model": self._applications.models[application],

@@ -25,13 +25,8 @@ from azure_swarm.components import (
 )
 from azure_swarm.components.azure import names, resources
 from azure_swarm.components.host import container_host, plans
-from azure_swarm.components.swarm import swarm_cluster
-from azure_swarm.components.swarm.volumes import (
-    disk_guard,
-    disk_volumes,
-    failover,
-    storage,
-)
+from azure_swarm.components.swarm import disk_guard, swarm_cluster
+from azure_swarm.components.swarm.volumes import disk_volumes, failover, storage
 from azure_swarm.engine_api import disk, homes
 from azure_swarm.providers.swarm import sdk
 

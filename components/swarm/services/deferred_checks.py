@@ -42,8 +42,9 @@ def defer(resource: str, spec: dict[str, Any], written: ApiObject) -> None:
     restarts = candidate.apply(
         lambda template: _restarts(template, deployed), run_with_unknowns=True
     )
-    check = pulumi.Output.unsecret(restarts).apply(
-        lambda is_new: pulumi.Output.from_input(wanted if is_new else kept or None)
+    checks: dict[bool, Any] = {True: wanted, False: kept or None}
+    check: pulumi.Output[Any] = pulumi.Output.unsecret(restarts).apply(
+        lambda is_new: pulumi.Output.from_input(checks[is_new])
     )
     spec["TaskTemplate"]["ContainerSpec"]["Healthcheck"] = check
 
