@@ -283,8 +283,8 @@ class Cluster(pulumi.ComponentResource):
             key: self._applications.models[key] for key in self._applications.sources
         }
         order = compose_stack.order_stacks(models)
-        self._forwarding, self._readiness = self._scope.plan_ports(self._applications)
         self._automation = self._plan_automation()
+        self._forwarding, self._readiness = self._scope.plan_ports(self._applications)
 
         parent = opts.parent if opts else None
         failures.prevent_later_deletes(parent)

@@ -55,6 +55,7 @@ def deploy(field, value, wrap=_output, *, preview=False):
             ),
             "registry_options": azure_swarm.RegistryOptions(registry_sku="Premium"),
             "applications": {"shop": "compose.yaml"},
+            "public_ports": ["auto", 8080],
         }
         azure_swarm.Cluster("", args)
 

@@ -19,6 +19,7 @@ def deploy(folder, services):
     args = {
         "access_options": ACCESS,
         "applications": {"app": [str(file)]},
+        "public_ports": ["1-65535"],
     }
     deployed = testing.deploy(lambda: Cluster("", args))
     return {

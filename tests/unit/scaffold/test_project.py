@@ -134,7 +134,7 @@ def test_the_written_tests_pass_without_the_file_of_the_secret(notes):
 def test_the_written_test_fails_if_the_database_is_opened(notes):
     written = load_tests(notes)
     with (notes / "deploy/Pulumi.dev.yaml").open("a") as settings:
-        settings.write("  notes:publicPorts: [auto]\n")
+        settings.write("  notes:publicPorts: [80, 5432]\n")
 
     with pytest.raises(AssertionError):
         written["test_no_database_faces_the_internet"]("dev")

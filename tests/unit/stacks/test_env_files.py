@@ -68,6 +68,7 @@ class Application:
         self.state = [entry for entry in self.state if entry[0] != _STACK]
 
     def deploy(self, **settings):
+        settings.setdefault("publicPorts", ["auto", 8080])
         applications = [f"app={self.folder}/compose.yaml"]
         self.deployed = environments.deploy_changed(
             "dev", applications=applications, **settings

@@ -268,6 +268,7 @@ def test_prod_protects_resources_with_data():
         ("azure-native:network:PublicIPAddress", "edge"),
         ("azure-native:containerregistry:Registry", "registry"),
         ("azure-swarm:components:StackLock", "azure-swarm-prod"),
+        ("swarm:index:SnapshotOnDelete", "volumes"),
     }
 
 
@@ -353,7 +354,9 @@ def test_a_url_has_its_port_unless_it_is_the_default(tmp_path):
         f"services: {{web: {{image: nginx, ports: [{ports}]}}}}\n"
     )
     deployed = environments.deploy_changed(
-        "dev", applications=[f"web={tmp_path / 'compose.yaml'}"]
+        "dev",
+        applications=[f"web={tmp_path / 'compose.yaml'}"],
+        publicPorts=[80, 443, 8080],
     )
 
     assert deployed.outputs["ingress"] == {
