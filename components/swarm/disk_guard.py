@@ -59,8 +59,7 @@ def declare(
     # `up APPLICATION` cannot create these resources, and would take that for a failure.
     is_full = not cluster.update.request.application
     if is_full or previous:
-        opts = pulumi.ResourceOptions(parent=parent, replace_on_changes=["diskId"])
-        sdk.SnapshotOnDelete(last_name, args, opts)
+        sdk.SnapshotOnDelete(last_name, args, pulumi.ResourceOptions(parent=parent))
     if is_full or last_update.find(sdk.SnapshotOnDelete.token, trial_name):
         after: Any = pulumi.Output.from_input(_list_preceding(node, cluster, later))
         opts = pulumi.ResourceOptions(parent=parent, depends_on=after, protect=protect)
@@ -84,6 +83,5 @@ async def _list_preceding(
     await node.urn.future()
     succeeded = await failures.list_succeeded(later)
     if cluster.update.request.application:
-        # Pulumi keeps the stored dependencies of a resource that is not a target.
-        return await cluster.record.stop_after_failure([])
+        await cluster.record.stop_after_failure([])
     return succeeded

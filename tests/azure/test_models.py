@@ -104,7 +104,9 @@ def test_the_models_find_nothing_wrong_with_udp_ports(validate, tmp_path):
         "services: {a: {image: a, ports: [53:53, 53:53/udp]}, "
         "b: {image: b, ports: [123:123/udp]}}"
     )
-    deployed = environments.deploy_changed("dev", applications=[f"app={file}"])
+    deployed = environments.deploy_changed(
+        "dev", applications=[f"app={file}"], publicPorts=[53, "53/udp", "123/udp"]
+    )
 
     answer = validate(
         [(token, arm.make_body(deployed.one(token))) for token in (_BALANCER, _GROUP)]

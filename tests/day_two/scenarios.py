@@ -154,6 +154,7 @@ def create(
             ("shop=examples/shop/compose.yaml", f"mesh={MESH}")
         ):
             env.pulumi("config", "set", "--path", f"applications[{index}]", application)
+        env.pulumi("config", "set", "publicPorts", '["auto", 8080]')
         yield Scenarios(env)
 
 

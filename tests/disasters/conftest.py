@@ -71,6 +71,7 @@ def ledger(tmp_path_factory):
             "applications[0]",
             "ledger=examples/ledger/compose.yaml",
         )
+        env.pulumi("config", "set", "--path", "publicPorts[0]", "8080")
         try:
             env.run("up")
             yield Ledger(env)

@@ -44,6 +44,7 @@ def env(tmp_path_factory):
         (web / "compose.yaml").write_text(COMPOSE)
         application = "web=web/compose.yaml"
         created.pulumi("config", "set", "--path", "applications[0]", application)
+        created.pulumi("config", "set", "--path", "publicPorts[0]", "8080")
         up(created, EXAMPLE)
         yield created
 

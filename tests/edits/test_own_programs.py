@@ -56,6 +56,7 @@ west = construct(
     "west",
     operatorNetworks=networks,
     applications={"web": "ports.yaml"},
+    publicPorts=["80", "8080", "53/udp"],
     managers=1,
     workers=0,
     jumpSize=pulumi.Config().require("size"),

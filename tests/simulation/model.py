@@ -41,6 +41,7 @@ _KEYS = (
     "swarm:index:RandomToken",
     "swarm:index:FixedOutput",
     "swarm:index:MachineSettings",
+    "swarm:index:SnapshotOnDelete",
 )
 _PROVIDERS = "pulumi:providers:"
 _EMPTY = {"outputs": {}, "parent": "", "provider": "", "dependencies": ()}

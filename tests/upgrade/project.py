@@ -85,6 +85,10 @@ class Project:
         else:
             self._edit_program(_CLUSTER_INPUTS, r'\1"defaults_version": 3,')
 
+    def list_public_ports(self, *ports: int) -> None:
+        """Set the list that an update without one asks for."""
+        self._run("config", "set", "publicPorts", json.dumps(ports))
+
     def remove_consent(self) -> None:
         """Remove the version of the defaults from the settings or from the program."""
         if self._program.is_symlink():

@@ -71,6 +71,8 @@ def deployed(environment, recorded, empty):
     empty.restore(recorded)
     if releases.has_older_defaults(environment):
         empty.consent()
+    if environment.endswith("/bastion"):
+        empty.list_public_ports(80, 8080)
     return empty
 
 

@@ -492,7 +492,7 @@ class SnapshotOnDeleteArgs(TypedDict):
     """Arguments of `SnapshotOnDelete`."""
 
     disk_id: pulumi.Input[str]
-    """The disk's Azure resource id."""
+    """The disk's Azure resource id. A change replaces the resource."""
     volumes: pulumi.Input[Sequence[Any]]
     """The volumes that the disk has ever stored."""
     expendable: NotRequired[pulumi.Input[bool | None]]

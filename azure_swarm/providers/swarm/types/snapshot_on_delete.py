@@ -19,7 +19,7 @@ class SnapshotOnDelete(keys.StateOnly):
     )
     inputs = {
         "diskId": kit.Property(
-            "string", "The disk's Azure resource id.", required=True
+            "string", "The disk's Azure resource id.", required=True, replaces=True
         ),
         "volumes": kit.Property(
             "array", "The volumes that the disk has ever stored.", required=True
@@ -37,6 +37,13 @@ class SnapshotOnDelete(keys.StateOnly):
 
     def __init__(self, azure: resource_manager.ResourceManager) -> None:
         self._azure = azure
+
+    def diff(self, state: Plain, inputs: Plain) -> dict[str, kit.Change]:
+        """Return the changed inputs. A trial may be protected, so it is never replaced."""
+        changes = super().diff(state, inputs)
+        if inputs["trial"] and "diskId" in changes:
+            changes["diskId"] = kit.Change(kit.ChangeKind.UPDATE)
+        return changes
 
     async def create(self, context: kit.Context, inputs: Plain) -> kit.CreateResult:
         """Store the inputs. The id lets a moved resource adopt the disk without a snapshot."""
