@@ -79,7 +79,7 @@ def plain(user, personal_key):
         env,
         workers="1",
         applications=["plain=examples/plain/compose.yaml", CHORES],
-        publicPorts=[8080, 8081, "8081/udp"],
+        publicPorts=[8080, 8081, "7007/udp", "8081/udp"],
         autolock="true",
         backups={"schedule": "0 3 * * *"},
         hostConfig="hosts.yaml",

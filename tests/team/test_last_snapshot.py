@@ -246,7 +246,7 @@ def test_one_application_is_released_beside_later_resources(lab, protect):
     program.ada.must("up notes --yes")
 
     assert program.list_urns() == urns
-    assert _list_copies(lab) == []
+    assert all("/before-up-" in copy for copy in _list_copies(lab))
     for machines in lab._machines_by_ca.values():
         assert "nginx:1.28" in json.dumps(machines.swarm.objects.list_specs())
 

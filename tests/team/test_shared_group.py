@@ -142,7 +142,9 @@ def test_two_stacks_and_foreign_snapshots_share_a_group(fast_lab, monkeypatch):
     assert "Delete    azure-native:compute:Disk volumes" in down
     assert "The existing resource group stays" in down
     assert {key: read_azure(fast_lab)[key] for key in others} == others
-    assert list_backups(ada) == [row["id"] for row in listed[:2]]
+    last, *earlier = list_backups(ada)
+    assert "/last-" in last
+    assert earlier == [row["id"] for row in listed[:2]]
 
     ada.must("down -s test", answer="yes")
     left = read_azure(fast_lab)
@@ -154,7 +156,7 @@ def test_two_stacks_and_foreign_snapshots_share_a_group(fast_lab, monkeypatch):
 
     ada.set("dev", storageSource=ada.must("backups").last.split()[-1])
     ada.must("up --yes")
-    assert list_backups(ada) == [row["id"] for row in listed[:2]]
+    assert list_backups(ada) == [last, *earlier]
 
 
 def test_plain_destroy_deletes_unreachable_hosts_and_the_disk(lab, monkeypatch):
@@ -181,7 +183,9 @@ def test_plain_destroy_deletes_unreachable_hosts_and_the_disk(lab, monkeypatch):
     destroyed = ada.pulumi("destroy -s dev --yes --skip-preview")
 
     assert destroyed.code == 0, destroyed.text
-    assert set(read_azure(lab)) == {*theirs, f"{disk_id}-copy"}
+    (last,) = read_azure(lab).keys() - theirs.keys() - {f"{disk_id}-copy"}
+    assert "/snapshots/last-" in last
+    assert read_azure(lab).keys() >= {*theirs, f"{disk_id}-copy"}
 
 
 def test_alerts_and_locks_cover_only_the_stacks_resources(fast_lab):
@@ -284,8 +288,9 @@ def test_a_named_group_is_the_stacks_own_and_keeps_its_name(fast_lab):
     create_theirs(fast_lab, f"{_GROUPS}/rg-notes")
     assert list_backups(ada) == [backup["id"]]
     ada.must("down", answer="yes")
-    assert set(read_azure(fast_lab)) == {f"{_GROUPS}/rg-notes-backups", backup["id"]}
-    assert list_backups(ada) == [backup["id"]]
+    last, earlier = list_backups(ada)
+    assert earlier == backup["id"]
+    assert set(read_azure(fast_lab)) == {f"{_GROUPS}/rg-notes-backups", last, earlier}
 
 
 @pytest.mark.long
@@ -381,8 +386,8 @@ def test_down_keeps_disks_that_are_named_after_ours(fast_lab):
 def test_backups_are_found_after_a_move_from_the_derived_group(fast_lab, setting):
     ada = fast_lab.start(_SERVICES, volumes=notes.VOLUMES)
     ada.release("v1")
-    (backup,) = ada.must("backup --json").json
     ada.must("down", answer="yes")
+    (backup,) = ada.must("backups --json").json
     ada.set("dev", **{setting: "rg-apps"})
 
     assert ada.must("backups").last.endswith(f"storageSource: {backup['id']}")

@@ -62,6 +62,8 @@ def recorded(environment):
 def empty(environment, tmp_path):
     """Today's program with the settings and applications of a release, before the first `up`."""
     with project.open_empty(environment, tmp_path) as opened:
+        if environment.endswith("/bastion"):
+            opened.list_public_ports(80, 8080)
         yield opened
 
 
@@ -71,8 +73,6 @@ def deployed(environment, recorded, empty):
     empty.restore(recorded)
     if releases.has_older_defaults(environment):
         empty.consent()
-    if environment.endswith("/bastion"):
-        empty.list_public_ports(80, 8080)
     return empty
 
 

@@ -50,6 +50,8 @@ class DiskDeletion:
             if disk_id in self._expendable:
                 backup = self._stack.hints.make("backup")
                 fate = f"Only its backups stay. To keep the current data, first run '{backup}'."
+            if shares.find_suffix(disk_id):
+                fate += " The existing resource group stays, with any Backup vault."
             if volumes:
                 terminal.log(
                     f"Destroying the stack deletes the data disk with its volumes "
