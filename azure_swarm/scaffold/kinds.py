@@ -5,15 +5,11 @@ import re
 from typing import Any
 
 from azure_swarm import compose
+from azure_swarm.components.swarm.ports import entry_points
 from azure_swarm.compose import dockerfiles
 from azure_swarm.engine_api import databases, names, roles
 from azure_swarm.scaffold import images
 
-TOOL = re.compile(
-    r"mail(pit|hog|catcher|dev|trap)|smtp4dev|papercut|inbucket|adminer|phpmyadmin"
-    r"|pgadmin4?|pgweb|cloudbeaver|mongo-express|redis-?(commander|insight)|kafka-ui"
-    r"|kafdrop|akhq|ngrok|stripe-cli|webgrind|aspire-dashboard"
-)
 _DEVELOPMENT_NAME = re.compile(
     r"(^|[_-])(tests?|e2e|selenium|seed(s|er)?|storybook|composer|npm|artisan)($|[_-])"
 )
@@ -31,7 +27,9 @@ def is_tool(service: dict[str, Any]) -> bool:
     """True if a service pulls the image of a development tool, and has no `deploy.mode`."""
     _, repository, _ = names.split_reference(service.get("image", "").partition("@")[0])
     is_wanted = "build" in service or "mode" in service.get("deploy", {})
-    return not is_wanted and bool(TOOL.fullmatch(repository.rpartition("/")[2]))
+    return not is_wanted and bool(
+        entry_points.TOOL.fullmatch(repository.rpartition("/")[2])
+    )
 
 
 def is_doubtful(project: compose.Project, name: str) -> bool:
@@ -88,7 +86,9 @@ def _guess_from_names(project: compose.Project, name: str) -> Kind | None:
         return None
     if roles.is_migration(images.read_stage(project, name).base, command):
         return Kind.JOB
-    is_for_development = _DEVELOPMENT_NAME.search(name) or TOOL.fullmatch(name)
+    is_for_development = _DEVELOPMENT_NAME.search(name) or entry_points.TOOL.fullmatch(
+        name
+    )
     return Kind.DEVELOPMENT if is_for_development else None
 
 

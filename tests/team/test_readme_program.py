@@ -103,7 +103,7 @@ def test_a_published_database_is_refused_until_the_advice_is_followed(fast_lab, 
     refusal = program.up(fails=True)
 
     assert not fast_lab._records.exists() or program.read_azure() == "[]"
-    assert "leaves out TCP port 3306 of web_db, which looks like MySQL" in refusal
+    assert "TCP port 3306 of web_db, since it looks like MySQL" in refusal
     program.follow("List the ports", refusal)
     program.up()
     assert program.list_public_ports() == [80]

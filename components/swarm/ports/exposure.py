@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from azure_swarm import compose, sites, wording
 from azure_swarm.components import inputs, last_update, options
-from azure_swarm.components.swarm.ports import port_lists
+from azure_swarm.components.swarm.ports import entry_points, port_lists
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import published_ports
 from azure_swarm.engine_api import Service, databases, routing
@@ -68,14 +68,15 @@ class Exposure:
         self._clients = "the client networks" if is_restricted else "the internet"
         self._entries = entries
         self._before = set(before)
-        self._services: dict[str, Service] = {}
+        self._models: dict[str, compose.StackSpec] = {}
+        """The model that has each service."""
         self._groups: dict[tuple[str, str], list[compose.PublishedPort]] = {}
         """The published ports, by service and protocol."""
         for model in models.values():
             for port in model.published:
-                service = Service(model.services[port.service])
-                self._services[service.name] = service
-                self._groups.setdefault((service.name, port.protocol), []).append(port)
+                name = model.services[port.service]["Name"]
+                self._models[name] = model
+                self._groups.setdefault((name, port.protocol), []).append(port)
         published = [port for ports in self._groups.values() for port in ports]
         self._published = {port.key for port in published if port.protocol != "sctp"}
         self.public = port_lists.select_public(entries, published) & self._published
@@ -86,7 +87,8 @@ class Exposure:
     def refuse_undecided(self) -> None:
         """Without a list, raise a `ComponentError` for a port that the user may want to be public.
 
-        The list in its advice opens no database, and no port that a deployed service has closed.
+        The list in its advice keeps the open ports except those of databases, and adds only
+        those that `init` would open without a question.
         """
         if port_lists.AUTO not in self._entries:
             return
@@ -107,34 +109,47 @@ class Exposure:
             by_reason = self._index_by_objection(name, unlisted.values())
             advised |= by_reason.pop("", set())
             reasons += [
-                f" That list leaves out {_name(keys)} of {name}, {reason}."
+                f"\n  {_name(keys)} of {name}, since {reason}"
                 for reason, keys in by_reason.items()
             ]
-        if undecided:
-            raise inputs.ComponentError(
-                f"Without {wording.spell('the setting publicPorts')}, only TCP ports 80 and 443 "
-                f"can be open to {self._clients}, and only without a bind address. The compose "
-                f"files also publish {', '.join(undecided)}. List the ports that must be open: "
-                f"{_set(advised)}.{''.join(reasons)} Services reach each other anyway."
+        if not undecided:
+            return
+        text = (
+            f"Without {wording.spell('the setting publicPorts')}, only TCP ports 80 and 443 can "
+            f"be open to {self._clients}, and only without a bind address. The compose files also "
+            f"publish {', '.join(undecided)}. List the ports that must be open: {_set(advised)}."
+        )
+        if reasons:
+            text += (
+                " That list leaves out these ports. Add one only if it must be public, because "
+                f"services reach each other without it:{''.join(reasons)}"
             )
+        raise inputs.ComponentError(text)
 
     def _index_by_objection(
         self, name: str, ports: Iterable[compose.PublishedPort]
     ) -> dict[str, set[port_lists.Port]]:
         """Group a service's ports by the reason to keep them closed, which may be empty."""
-        spec = self._services[name].source
+        model = self._models[name]
+        chosen = entry_points.choose(model, {}, confirm=lambda _: False)
         specs = last_update.list_specs(name)
-        closed = {key for one in specs for key in Service(one).published} - self._before
+        deployed = {key for spec in specs for key in Service(spec).published}
         by_reason: dict[str, set[port_lists.Port]] = {}
         for port in ports:
+            spec = model.services[port.service]
             kind = databases.find_kind(spec, port.published, port.target)
-            reason = ""
             if kind and port.protocol == "tcp":
-                reason = f"which looks like {kind}, where anybody could try passwords"
-            elif port.key in closed:
-                reason = "which is closed now"
-            elif port.has_address and port.key not in self._before:
-                reason = f"which its file binds to {port.host_ip}"
+                reason = f"it looks like {kind}"
+            elif port.key in self._before:
+                reason = ""
+            elif port.key in deployed:
+                reason = "it is closed now"
+            elif port.has_address:
+                reason = f"the file binds it to {port.host_ip}"
+            elif port in chosen:
+                reason = ""
+            else:
+                reason = entry_points.explain(model, port, {}) or entry_points.UNCERTAIN
             by_reason.setdefault(reason, set()).add(port.key)
         return by_reason
 

@@ -67,7 +67,7 @@ def list_rules(deployed):
 
 
 def read_advice(refusal):
-    return yaml.safe_load(re.search(r"set '(.*)'", refusal)[1])["publicPorts"]
+    return yaml.safe_load(re.search(r"set '(.*?)'", refusal)[1])["publicPorts"]
 
 
 def list_admitted(deployed):
@@ -149,19 +149,37 @@ def test_without_a_list_other_ports_are_refused_with_a_list_that_works(make_prog
         "Without the setting publicPorts, only TCP ports 80 and 443 can be open to the internet, "
         "and only without a bind address. The compose files also publish TCP port 15432 of "
         "app_db, UDP port 53 of app_dns, TCP ports 40000, 40001, 40002 of app_dns. List the ports "
-        """that must be open: set 'publicPorts: [80, "40000-40002", "53/udp"]'. That list """
-        "leaves out TCP port 15432 of app_db, which looks like PostgreSQL, where anybody could "
-        "try passwords. Services reach each other anyway."
+        "that must be open: set 'publicPorts: [80]'. That list leaves out these ports. Add one "
+        "only if it must be public, because services reach each other without it:\n"
+        "  TCP port 15432 of app_db, since it looks like PostgreSQL\n"
+        "  UDP port 53 of app_dns, since it may not be the entry point\n"
+        "  TCP ports 40000, 40001, 40002 of app_dns, since it may not be the entry point"
     )
     deployed = testing.deploy(make_program(public_ports=read_advice(refusal)))
-    assert len(list_rules(deployed)) == 5
+    assert list_rules(deployed) == ["tcp-80"]
+
+
+def test_the_advice_opens_the_website_but_no_debugger_and_no_tool(make_program):
+    services = {
+        "web": {"image": "ours", "ports": ["3000:3000", "9229:9229"]},
+        "adminer": {"image": "adminer", "ports": ["8080:8080"]},
+        "mail": {"image": "axllent/mailpit", "ports": ["8025:8025", "1025:1025"]},
+        "minio": {"image": "minio/minio", "ports": ["9000-9001:9000-9001"]},
+    }
+
+    refusal = samples.refusal_of(make_program(services))
+
+    assert read_advice(refusal) == [3000]
+    assert "TCP port 9229 of app_web, since it looks like a debugger" in refusal
 
 
 @pytest.mark.parametrize(
     ("service", "rules", "advice"),
     [
         ({"image": "docker.io/bitnami/redis:8", "ports": ["7000:7001"]}, [], []),
-        ({"image": "mongo-express", "ports": ["8081:8081"]}, [], [8081]),
+        ({"image": "nginx", "ports": ["8080:80"]}, [], [8080]),
+        ({"image": "mongo-express", "ports": ["8081:8081"]}, [], []),
+        ({"image": "mongo-express", "ports": ["8081:8081"]}, ["tcp-8081"], [8081]),
         ({"image": "a", "ports": ["443:443/udp"]}, [], ["443/udp"]),
         ({"image": "a", "ports": ["10.0.0.4:80:80"]}, [], []),
         ({"image": "a", "ports": ["10.0.0.4:514:514/udp"]}, [], []),
@@ -188,8 +206,8 @@ def test_the_advice_opens_no_port_that_a_deployed_service_has_closed(
 
     refusal = samples.refusal_of(make_program({"dns": _SERVICES["dns"]}))
 
-    assert read_advice(refusal) == ["40000-40002"]
-    assert "leaves out UDP port 53 of app_dns, which is closed now" in refusal
+    assert "53/udp" not in read_advice(refusal)
+    assert "UDP port 53 of app_dns, since it is closed now" in refusal
 
 
 def test_an_sctp_port_has_only_a_warning(make_program, said):
