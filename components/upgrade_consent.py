@@ -48,26 +48,45 @@ def require_same_reading(
     """
     refuse_removed(version)
     state = last_update.read_by_urn()
-    if older_defaults.may_be_deployed(state) or not older_defaults.is_first_update(
-        state
-    ):
+    if older_defaults.may_be_deployed(state):
+        refuse_job_runs(project)
         return
-    owner = f"ComposeStack '{project.stack}'"
-    if changed := older_defaults.list_overridden(project, last_update.list_specs):
-        raise inputs.ComponentError(
-            f"{owner}: the program's variables now override an env_file, which would change "
-            f"{', '.join(changed)}. To keep a deployed value, stop passing that variable. To "
-            "accept the program's value, add NAME: ${NAME} to the service's environment."
-        )
+    if not older_defaults.is_first_update(state):
+        return
+    _refuse_overrides(project, only_jobs=False)
     restarting = older_defaults.list_renamed(project, model, last_update.list_specs)
     if restarting and not version:
         advice = "replace container_name with an entry in the aliases of its network"
         if wording.find_own_runtime() == "python":
             advice = f"pass defaults_version={_CONSENT} to read_compose_files"
         raise inputs.ComponentError(
-            f"{owner}: a container_name now resolves, which restarts these services once: "
-            f"{', '.join(restarting)}. To agree, {advice}. Otherwise, remove container_name."
+            f"ComposeStack '{project.stack}': a container_name now resolves, which restarts these "
+            f"services once: {', '.join(restarting)}. To agree, {advice}. Otherwise, remove "
+            "container_name."
         )
+
+
+def refuse_job_runs(project: compose.Project) -> None:
+    """Refuse a value that would run a finished job again. The consent covers only restarts."""
+    if older_defaults.may_be_deployed(last_update.read_by_urn()):
+        _refuse_overrides(project, only_jobs=True)
+
+
+def _refuse_overrides(project: compose.Project, *, only_jobs: bool) -> None:
+    changed = older_defaults.list_overridden(
+        project, last_update.list_specs, only_jobs=only_jobs
+    )
+    if not changed:
+        return
+    text = (
+        f"ComposeStack '{project.stack}': variables now override an env_file, which would change "
+        f"{', '.join(changed)}. To keep a deployed value, write it in the service's environment. "
+        "To accept the variable's value, which restarts the service or runs the job again, add "
+        "NAME: ${NAME} there."
+    )
+    if project.tree.has_archive:
+        text += " This update reads the deployed files, so then add --use-checkout."
+    raise inputs.ComponentError(text)
 
 
 def _advise() -> str:

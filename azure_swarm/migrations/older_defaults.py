@@ -8,7 +8,7 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from azure_swarm.engine_api import Service
+from azure_swarm.engine_api import Service, one_off_jobs
 from azure_swarm.migrations import format_4
 from azure_swarm.releases import storage, versions
 lazy from azure_swarm import compose
@@ -46,17 +46,18 @@ def is_first_update(resources: Resources) -> bool:
 
 
 def list_overridden(
-    project: compose.Project, deployed: data_folders.Deployed
+    project: compose.Project, deployed: data_folders.Deployed, *, only_jobs: bool
 ) -> list[str]:
-    """List the deployed entries of env files that the program's variables would change.
+    """List the deployed entries of env files that the variables would change.
 
-    Only `Cluster` used to let variables override these files.
+    Variables used to override these files only in a `Cluster` with version 2 or 3.
     """
     variables = project.given.environment
     return [
         f"{name} of service '{use.service}'"
         for use in project.env_uses
         for spec in deployed(f"{project.stack}_{use.service}")
+        if not only_jobs or one_off_jobs.may_be_job(Service(spec))
         for name in use.list_supplied()
         if name in variables
         if project.outputs.get(name, variables[name]) != use.values[name]

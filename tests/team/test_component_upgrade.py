@@ -97,7 +97,7 @@ def test_neither_a_deployed_sample_nor_an_env_files_value_changes_unasked(lab, o
 
     text = " ".join(program.up(fails=True).split())
     assert "would change KEY of service 'web'" in text
-    assert "add NAME: ${NAME} to the service's environment" in text
+    assert "add NAME: ${NAME} there" in text
     assert "of-the-laptop" not in text
     write(web | {"environment": {"KEY": "${KEY}"}})
 

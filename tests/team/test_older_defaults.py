@@ -185,6 +185,28 @@ def test_a_command_with_a_secret_keeps_its_value_during_kept_files(lab, old):
     assert notes.read_web(lab).container["Args"][1].endswith("/shop_prod")
 
 
+@pytest.mark.parametrize(
+    "entry", ["localhost", pytest.param("${DOMAIN}", marks=pytest.mark.long)]
+)
+def test_a_variable_that_now_overrides_an_env_file_runs_no_job_unasked(lab, old, entry):
+    seed = _SEED | {"env_file": "app.env"}
+    ada = old.start(lab, {"seed": seed}, files={"app.env": "DOMAIN=localhost\n"})
+    ada.git("add", "--force", "app.env")
+    ada.set("dev", defaultsVersion=1, variables={"DOMAIN": "example.org"})
+    ada.commit()
+    old.must(ada, "up --yes")
+    before = _observe(lab)
+    ada.set("dev", defaultsVersion=3)
+
+    assert "would change DOMAIN of service 'seed'" in _refuse(ada.run("up --yes"))
+
+    ada.compose({"seed": seed | {"environment": {"DOMAIN": entry}}})
+    ada.must("up --yes")
+    assert _list_restarted(lab, before) == (
+        [] if entry == "localhost" else ["notes_seed"]
+    )
+
+
 def test_a_container_name_restarts_no_service_of_components_without_consent(lab, old):
     database = {"image": "box:1", "container_name": "store", "deploy": FAST}
     program = own_programs.Program(lab, _COMPONENTS, db=database)

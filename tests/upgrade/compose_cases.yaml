@@ -239,3 +239,7 @@ differences:
   volumes/short-propagation.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
   volumes/short-unknown-options.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
   volumes/templates.yaml Service a TaskTemplate.ContainerSpec.Hostname: *hostname
+  several/nothing-over-something.yaml Service a RollbackConfig.Order: &order A web service starts first without Cluster too.
+  several/nothing-over-something.yaml Service a RollbackConfig.Parallelism: *order
+  several/nothing-over-something.yaml Service a UpdateConfig.Order: *order
+  stacks/databases.yaml Service postgres TaskTemplate.ContainerSpec.Healthcheck.StartPeriod: A database gets time to recover without Cluster too.

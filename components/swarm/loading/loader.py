@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 import pulumi
 
 from azure_swarm import compose
-from azure_swarm.components import inputs
+from azure_swarm.components import inputs, upgrade_consent
 from azure_swarm.components.swarm import compose_stack
 from azure_swarm.components.swarm.loading import (
     application_files,
@@ -54,6 +54,7 @@ class Loader:
             project, self._needs[name] = self._load(name, own.paths, own.stored)
             own.check_unrecorded(project)
             own.keep_tags(project)
+            upgrade_consent.refuse_job_runs(project)
             env_values.report_unread(project)
             self.projects.append(project)
             if own.waiting:

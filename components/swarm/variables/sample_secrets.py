@@ -6,6 +6,7 @@ import pulumi
 
 from azure_swarm import compose
 from azure_swarm.components import inputs, last_update
+from azure_swarm.migrations import older_defaults
 from azure_swarm.providers.swarm import sdk
 
 
@@ -17,20 +18,21 @@ def complete(
 ) -> dict[str, pulumi.Input[str] | None]:
     """Return the `given` secrets of a `ComposeStack`, and a random value for each other sample.
 
-    Raise a `ComponentError` if the previous state has a sample's own text.
+    Raise a `ComponentError` if an earlier release has deployed the sample itself.
     """
     secrets = dict(given)
     for key in sorted(model.sample_secrets):
         if given.get(key) is not None:
             continue
-        spec = model.secrets[key]
-        deployed = last_update.find_states(sdk.Secret.token, spec["Name"])
-        if any(state.get("data") == spec["Data"] for state in deployed):
+        token = f"{name}_{key}"
+        deployed = last_update.find_states(sdk.Secret.token, model.secrets[key]["Name"])
+        is_sample = deployed and not last_update.find(sdk.RandomToken.token, token)
+        if is_sample and older_defaults.is_first_update(last_update.read_by_urn()):
             raise inputs.ComponentError(
-                f"ComposeStack '{name}': secret '{key}' is deployed with the text of its "
-                "*.example file, which is only a sample. A generated value would lock out a "
-                f"database that uses it. Pass a value for '{key}' in the input secrets: a new "
-                "one (docs/secrets.md#change-a-databases-password), or that text to keep it."
+                f"ComposeStack '{name}': secret '{key}' now gets a random value instead of the "
+                "text of its *.example file, which would lock out a database that uses it. "
+                f"Pass a value for '{key}' in the input secrets: a new one "
+                "(docs/secrets.md#change-a-databases-password), or the deployed text to keep it."
             )
-        secrets[key] = sdk.RandomToken(f"{name}_{key}", {"length": 32}, opts).value
+        secrets[key] = sdk.RandomToken(token, {"length": 32}, opts).value
     return secrets
