@@ -49,6 +49,10 @@ class Place:
     """Each operator's SSH public keys, or None if operators have never been configured."""
     assumed_range: str = ""
     """The IP range that the NSG's rules assume for an existing subnet; otherwise empty."""
+    declared: Sequence[pulumi.Resource] = dataclasses.field(
+        default=(), compare=False, repr=False
+    )
+    """The resources that the program has declared since the network, except components."""
 
 
 @runtime_checkable

@@ -8,7 +8,7 @@ from typing import Annotated, NotRequired, TypedDict
 import pulumi
 import pulumi_azure_native.network as azure_network
 
-from azure_swarm import ssh, wording
+from azure_swarm import ssh, transformations, wording
 from azure_swarm.components import (
     inputs,
     last_update,
@@ -117,6 +117,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             facts["restricted"] = True
         hooks = fixed.make_options(name, network, refusal)
         opts = pulumi.ResourceOptions.merge(opts, hooks)
+        self._declared = transformations.collect_resources(opts.parent)
         # Everything else waits for the network, so nothing changes if an output is invalid.
         super().__init__(
             fixed.NETWORK, name, facts, opts.merge(inputs.wait_for_checks())
@@ -200,6 +201,7 @@ class ClusterNetwork(pulumi.ComponentResource):
             # An existing subnet's owner decides whether it has an NSG, so attach our NSG to the
             # network interfaces instead.
             interface_group_id=self.security_group_id,
+            declared=self._declared,
         )
         if network.subnet_id:
             return dataclasses.replace(place, assumed_range=network.host_subnet)

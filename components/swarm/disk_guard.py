@@ -1,8 +1,8 @@
 """Declares the resources that take a last snapshot before a data disk goes.
 
 Pulumi deletes in the reverse order of dependencies. One resource depends only on the disk, so its
-snapshot has the last writes of the hosts. The other depends on the services and on all else that
-follows the disk, so its trial fails before anything is deleted. The result depends on the previous
+snapshot has the last writes of the hosts. The other depends on everything else, so its trial fails
+before anything is deleted, even with `--continue-on-error`. The result depends on the previous
 state.
 """
 
@@ -25,14 +25,14 @@ def declare(
     node: sdk.SwarmNode,
     cluster: swarm_cluster.SwarmCluster,
     services: Mapping[str, Sequence[str]],
-    later: list[pulumi.Resource],
+    others: list[pulumi.Resource],
     *,
     protect: bool,
 ) -> None:
     """Guard the disk `managed` of a `VolumeDisk`, which is attached to `node`.
 
-    `later` collects the resources that the program declares from the disk on. No lock can precede
-    the trial, so a protected cluster must `protect` it too.
+    `others` collects the resources that the program declares from the network on. No lock can
+    precede the trial, so a protected cluster must `protect` it too.
     """
     name = parent.pulumi_resource_name
     mounted = disk.collect_volumes(services)
@@ -61,12 +61,12 @@ def declare(
     if is_full or previous:
         sdk.SnapshotOnDelete(last_name, args, pulumi.ResourceOptions(parent=parent))
     if is_full or last_update.find(sdk.SnapshotOnDelete.token, trial_name):
-        after: Any = pulumi.Output.from_input(_list_preceding(node, cluster, later))
+        after: Any = pulumi.Output.from_input(_list_preceding(node, cluster, others))
         opts = pulumi.ResourceOptions(parent=parent, depends_on=after, protect=protect)
         trial = sdk.SnapshotOnDelete(trial_name, {**args, "trial": True}, opts)
         # Otherwise the trial and a service that depends on the disk would wait for each other.
         parent._childResources.remove(trial)
-        later.remove(trial)
+        others.remove(trial)
 
 
 def omit_guards(resources: Sequence[pulumi.Resource]) -> list[pulumi.Resource]:
@@ -77,11 +77,12 @@ def omit_guards(resources: Sequence[pulumi.Resource]) -> list[pulumi.Resource]:
 async def _list_preceding(
     node: sdk.SwarmNode,
     cluster: swarm_cluster.SwarmCluster,
-    later: Sequence[pulumi.Resource],
+    others: Sequence[pulumi.Resource],
 ) -> Sequence[pulumi.Resource]:
     # By the time the host has joined, the program has declared everything.
     await node.urn.future()
-    succeeded = await failures.list_succeeded(later)
+    succeeded = await failures.list_succeeded(others)
     if cluster.update.request.application:
         await cluster.record.stop_after_failure([])
-    return succeeded
+    record = await cluster.record.as_dependency.future()
+    return [*succeeded, record] if record else succeeded

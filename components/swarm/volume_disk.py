@@ -232,7 +232,8 @@ class VolumeDisk(pulumi.ComponentResource):
         _refuse_rename(name, args)
         if present_gib:
             _refuse_uncopied(name, services, cluster)
-        later = transformations.collect_resources(opts.parent if opts else None)
+        others = transformations.collect_resources(opts.parent if opts else None)
+        others += disk_guard.omit_guards(args["network"].place.declared)
         facts = {"sizeGib": args["size_gib"]}
         super().__init__("azure-swarm:components:VolumeDisk", name, facts, opts)
 
@@ -294,7 +295,7 @@ class VolumeDisk(pulumi.ComponentResource):
         self.place = sdk.AttachedDisk(f"{name}-place", place_args, on_swarm)
         protect = part_options.is_protected(pulumi.ResourceOptions(parent=place.group))
         disk_guard.declare(
-            self, managed, node, cluster, services, later, protect=protect
+            self, managed, node, cluster, services, others, protect=protect
         )
         earlier_id: pulumi.Output[str] | None = None
         if "diskId" in previous:

@@ -104,6 +104,27 @@ def test_without_the_right_destroy_deletes_nothing_and_both_ways_work(lab, code)
     assert json.loads(lab._records.read_text()) == []
 
 
+def test_the_command_removes_a_cluster_only_with_its_snapshot(lab):
+    code = """
+    from azure_swarm import make_plan
+    Cluster("c", ARGS | {"hosts": make_plan(managers=1, workers=2)})
+    """
+    program = Program(lab, code, web=WEB, db=DB)
+    program.up()
+    records = lab._records.read_text()
+    (record,) = [urn for urn in program.list_urns() if "ReleaseRecord" in urn]
+    _deny_other_groups(program.ada)
+    program.write("")
+
+    assert program.ada.run("up --yes").code
+
+    assert lab._records.read_text() == records
+    assert record in program.list_urns()
+    del program.ada.variables[rights.SCOPES]
+    assert program.ada.must("up --yes").last == "Stack dev no longer has a swarm."
+    assert len(_list_copies(lab)) == 1
+
+
 def test_down_says_what_it_keeps_and_backups_finds_it(ada):
     unconfirmed = ada.run("down")
     assert unconfirmed.code != 0
@@ -251,12 +272,18 @@ def test_one_application_is_released_beside_later_resources(lab, protect):
         assert "nginx:1.28" in json.dumps(machines.swarm.objects.list_specs())
 
 
-def test_down_keeps_a_copy_of_a_stack_that_0_5_0_has_deployed(lab, tmp_path_factory):
+def test_a_disk_that_0_5_0_has_deployed_does_not_go_without_a_copy(
+    lab, tmp_path_factory
+):
     old = released_version.ReleasedVersion("b4495a7", tmp_path_factory.mktemp("old"))
-    ada = old.start(lab, {"db": notes.DATABASE}, volumes=notes.VOLUMES)
-    old.must(ada, "up --yes")
+    program = Program(lab, 'Cluster("c", ARGS | {"defaults_version": 3})', db=DB)
+    old.must(program.ada, f"pulumi {notes.PLAIN_UP}")
+    program.write("")
 
-    text = ada.must("down --yes").text
+    refused = program.ada.run("up --yes")
+    assert refused.code
+    assert "Deploy the program once with that cluster" in refused.text
+    text = program.ada.must("down --yes").text
 
     (copy,) = _list_copies(lab)
     assert f"az snapshot delete --ids {copy}" in text

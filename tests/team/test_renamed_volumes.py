@@ -93,9 +93,7 @@ def test_a_failed_release_is_reverted_except_for_its_copied_mount(story, monkeyp
     ]
 
 
-def test_down_and_doctor_name_a_volume_that_the_backup_does_not_have(
-    story, monkeypatch
-):
+def test_doctor_names_a_volume_that_the_backup_does_not_have(story, monkeypatch):
     monkeypatch.setattr(doctor, "CHECKS", {})
     monkeypatch.setattr(
         inspection,
@@ -106,10 +104,9 @@ def test_down_and_doctor_name_a_volume_that_the_backup_does_not_have(
     story.ada.must("backup")
     rename(story)
 
-    assert warning in story.ada.run("down").text
     assert warning in story.ada.must("doctor").text
     story.ada.must("backup")
-    assert "added or renamed" not in story.ada.run("down").text
+    assert "added or renamed" not in story.ada.must("doctor").text
 
 
 def test_up_reminds_of_allow_data_loss_until_it_is_removed(story):

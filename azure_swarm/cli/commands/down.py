@@ -36,7 +36,7 @@ def run(stack: Stack) -> int:
     deletion.announce()
     options = [] if stack.cloud.is_real else runs.choose_unattended_options(stack)
     with requests.Request(allow_data_loss=deletion.allowed).publish():
-        if code := runners.Summary(stack).destroy(options, deletion.save_unguarded):
+        if code := runners.Summary(stack).destroy(options, deletion.prepare):
             return code
     if not stack.cloud.is_real:
         # Without --preserve-config, Pulumi would delete the stack's settings file,

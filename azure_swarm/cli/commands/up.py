@@ -9,6 +9,7 @@ from azure_swarm.operate import connections, terminal
 from azure_swarm.operate.azure import operator_role
 from azure_swarm.operate.branches import logins
 from azure_swarm.operate.deployment import (
+    disk_deletion,
     failed_updates,
     image_options,
     outcomes,
@@ -18,6 +19,7 @@ from azure_swarm.operate.deployment import (
 )
 from azure_swarm.operate.display import runners
 from azure_swarm.operate.releases import records
+from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.releases import requests
 
@@ -68,6 +70,7 @@ def deploy(
 
     with request.publish():
         options = targets.list_options(stack, request)
+        disk_deletion.refuse_unguarded(stack)
         if request.build and records.is_promoted(stack):
             if code := _start_build(stack, runner, ask=ask):
                 return outcomes.Outcome(code)
@@ -81,6 +84,11 @@ def deploy(
         return outcomes.Outcome(report.code, report.changes)
 
     stack.reload()
+    if state.list_ours(before, "SwarmCluster") and not state.list_ours(
+        stack.public.whole_export, "SwarmCluster"
+    ):
+        print(f"Stack {stack.name} no longer has a swarm.")
+        return outcomes.Outcome(0, report.changes)
     rotate_keys.resume(stack)
     logins.renew(stack, report.changes)
     ssh_config.update(stack)

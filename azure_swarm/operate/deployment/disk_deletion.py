@@ -1,4 +1,4 @@
-"""Decides and says what `down` keeps of a stack's data disks."""
+"""Decides and says what a command keeps of the data disks that it deletes."""
 
 from azure_swarm import operate
 from azure_swarm.arm import shares
@@ -28,7 +28,7 @@ class DiskDeletion:
                 self._volumes[disk_id] = known or [disk_id.rpartition("/")[2]]
         guards = [entry["inputs"] for entry in state.list_current(export, _GUARD)]
         self._volumes |= {guard["diskId"]: guard["volumes"] for guard in guards}
-        self._guards = {(guard["diskId"], guard["trial"]) for guard in guards}
+        self._guarded = {guard["diskId"] for guard in guards if not guard["trial"]}
 
         self.allowed: list[str] | None = None
         """The volumes that need no copy; None if only the last update of a program knows."""
@@ -58,13 +58,40 @@ class DiskDeletion:
                     f"({', '.join(volumes)}) and its before-up snapshots. {fate}"
                 )
 
-    def save_unguarded(self) -> None:
-        """Stand in for a `SnapshotOnDelete` that a failed update or 0.5.0 has not created."""
+    def prepare(self) -> None:
+        """Try out the last snapshots, and take those for which 0.5.0 has left no resource."""
+        if state.list_protected(self._stack.public.whole_export):
+            # Pulumi is going to refuse the deletion.
+            return
         azure = self._stack.cloud.make_manager()
         for disk_id in sorted(self._volumes.keys() - self._expendable):
             volumes = self._volumes[disk_id]
-            if (disk_id, False) not in self._guards:
-                if text := operate.run(last_snapshot.keep(azure, disk_id, volumes)):
-                    terminal.log(text)
-            elif (disk_id, True) not in self._guards:
+            if disk_id in self._guarded:
                 operate.run(last_snapshot.try_out(azure, disk_id, volumes))
+            elif text := operate.run(last_snapshot.keep(azure, disk_id, volumes)):
+                terminal.log(text)
+
+
+def refuse_unguarded(stack: Stack) -> None:
+    """Raise a `ToolError` if the first update after 0.5.0 would delete a disk without a copy."""
+    export = stack.public.whole_export
+    places = state.list_current(export, _PLACE)
+    if not places or state.list_current(export, _GUARD):
+        return
+    # The standard program never drops its disk.
+    if settings_files.runs_our_program(stack.project.folder):
+        return
+    try:
+        plans = stack.pulumi.read_plan()["resourcePlans"]
+    except operate.ToolError:
+        # The update reports the same error in its own way.
+        return
+    holders = {shares.find_holder(place["inputs"]["diskId"]) for place in places}
+    urns = [
+        one["urn"] for one in state.list_entries(export) if one.get("id") in holders
+    ]
+    if any("delete" in plans.get(urn, {}).get("steps", ()) for urn in urns):
+        raise operate.ToolError(
+            "This update would delete a data disk without a last snapshot, because an earlier "
+            "release deployed it. Deploy the program once with that cluster, and remove it then."
+        )
