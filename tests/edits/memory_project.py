@@ -326,9 +326,11 @@ class MemoryProject:
             "drained": self.plan.drained,
             "allow_data_loss": self.allow_data_loss,
         }
-        read = compose_stack.read_compose_files(
-            "shop", [str(self.folder / "compose.yaml")]
-        )
+        # The edits write files of secrets, which git does not track.
+        with mock.patch.object(compose_stack.untracked_files, "refuse"):
+            read = compose_stack.read_compose_files(
+                "shop", [str(self.folder / "compose.yaml")]
+            )
         parent = (
             pulumi.ComponentResource("test:Platform", "platform")
             if self.has_parent

@@ -1,6 +1,7 @@
 """The summary of a preview names each service that an upgrade restarts, with what changes."""
 
 import re
+import subprocess
 
 import pytest
 
@@ -17,6 +18,12 @@ MONITORING = {
     "monitoring_prometheus": "config /etc/prometheus/alerts.yml, image, labels",
 }
 HOSTNAME = {"shop_store": "hostname"}
+
+
+def _commit(folder, names):
+    git = ["git", "-C", folder, "-c", "user.name=a", "-c", "user.email=a@example.org"]
+    for words in (["init"], ["add", *names], ["commit", "--message=Add"]):
+        subprocess.run([*git, *words], check=True, capture_output=True)
 
 
 def show_summary(preview):
@@ -62,6 +69,8 @@ def test_the_preview_names_each_restart(tmp_path, capfd, environment, files, exp
     with project.open_empty(environment, tmp_path) as stack:
         for name, text in files.items():
             (tmp_path / "program" / name).write_text(text)
+        if files:
+            _commit(tmp_path / "program", files)
         stack.restore(releases.read(environment))
         stack.consent()
         tasks = stack.list_tasks()

@@ -130,6 +130,6 @@ class ApplicationUpdate(full.FullUpdate):
     def _refuse(self, reason: str) -> NoReturn:
         raise inputs.ComponentError(
             f"Application '{self._update.request.application}' cannot be released alone, because "
-            f"{reason}. Nothing was changed. Deploy all applications from an up-to-date "
-            f"checkout with '{stack_hints.make().make('up')}', unless you can undo the cause."
+            f"{reason}. Nothing was changed. Undo the cause, or deploy all applications "
+            f"from an up-to-date checkout with '{stack_hints.make().make('up')}'."
         )
