@@ -131,6 +131,10 @@ class StackSpec:
     """Empty until a deployment reads the images."""
     sample_secrets: frozenset[str] = frozenset()
     """The secrets whose file (`*.example`) is a template rather than a real value."""
+    untracked_secrets: dict[str, str] = dataclasses.field(
+        default_factory=dict, compare=False
+    )
+    """The error for each secret that needs a value, because git does not track its file."""
     written_deploy: dict[str, Any] = dataclasses.field(
         default_factory=dict, compare=False
     )

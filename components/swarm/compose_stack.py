@@ -196,7 +196,9 @@ def read_compose_files(
         upgrade_consent.require_same_reading(project, model, defaults_version)
         variable_upgrade.refuse_changes([project], variables)
         if stack_hints.is_deploying_to_azure():
-            untracked_files.refuse([project])
+            model.untracked_secrets.update(
+                untracked_files.refuse_except_secrets(project)
+            )
     return ComposeFiles(model)
 
 

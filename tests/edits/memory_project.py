@@ -327,7 +327,9 @@ class MemoryProject:
             "allow_data_loss": self.allow_data_loss,
         }
         # The edits write files of secrets, which git does not track.
-        with mock.patch.object(compose_stack.untracked_files, "refuse"):
+        with mock.patch.object(
+            compose_stack.untracked_files, "_explain", return_value={}
+        ):
             read = compose_stack.read_compose_files(
                 "shop", [str(self.folder / "compose.yaml")]
             )

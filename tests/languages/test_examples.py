@@ -84,11 +84,11 @@ def project(tmp_path_factory):
     _pulumi(folder, "destroy", "--yes", "--skip-preview")
 
 
-def test_the_page_shows_the_program_in_yaml_which_has_eleven_lines():
+def test_the_page_shows_the_program_in_yaml_which_has_ten_lines():
     program = (_EXAMPLES / "yaml/Pulumi.yaml").read_text()
 
     assert program in (checkout.ROOT / "docs/api/languages.md").read_text()
-    assert len(program.splitlines()) == 11
+    assert len(program.splitlines()) == 10
 
 
 @pytest.mark.parametrize(

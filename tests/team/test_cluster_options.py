@@ -83,6 +83,8 @@ def test_a_child_of_a_protected_cluster_releases_without_protection(fast_lab):
     """
     program = Program(fast_lab, code, web=WEB)
     program.compose_with_token("more.yaml", "first")
+    program.ada.git("init")
+    program.ada.commit()
     program.up()
     program.compose_with_token("more.yaml", "second")
 

@@ -41,7 +41,9 @@ def start(lab, web=SITE, blog_web=BLOG, stack="dev", **settings):
     blog.git("init", "--initial-branch=main")
     blog.commit()
     applications = [NOTES, "blog=../../blog/compose.yaml"]
-    ada.set(stack, applications=applications, publicPorts=["auto", 81, 8080], **settings)
+    ada.set(
+        stack, applications=applications, publicPorts=["auto", 81, 8080], **settings
+    )
     ada.commit()
     return ada, blog
 

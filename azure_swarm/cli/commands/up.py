@@ -84,9 +84,8 @@ def deploy(
         return outcomes.Outcome(report.code, report.changes)
 
     stack.reload()
-    if state.list_ours(before, "SwarmCluster") and not state.list_ours(
-        stack.public.whole_export, "SwarmCluster"
-    ):
+    swarms = state.list_ours(stack.public.whole_export, "SwarmCluster")
+    if not swarms and state.list_ours(before, "SwarmCluster"):
         print(f"Stack {stack.name} no longer has a swarm.")
         return outcomes.Outcome(0, report.changes)
     rotate_keys.resume(stack)

@@ -18,8 +18,15 @@ def complete(
 ) -> dict[str, pulumi.Input[str] | None]:
     """Return the `given` secrets of a `ComposeStack`, and a random value for each other sample.
 
-    Raise a `ComponentError` if an earlier release has deployed the sample itself.
+    Raise a `ComponentError` if an earlier release has deployed the sample itself, or if a
+    secret would come from an untracked file.
     """
+    errors = [
+        text for key, text in model.untracked_secrets.items() if given.get(key) is None
+    ]
+    if errors:
+        raise inputs.ComponentError("\n".join(errors))
+
     secrets = dict(given)
     for key in sorted(model.sample_secrets):
         if given.get(key) is not None:

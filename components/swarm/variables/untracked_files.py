@@ -18,6 +18,27 @@ def refuse(projects: Sequence[compose.Project]) -> None:
 
     The projects must be converted, so that mounted files are among their configs.
     """
+    if problems := _explain(projects):
+        raise inputs.ComponentError("\n".join(problems.values()))
+
+
+def refuse_except_secrets(project: compose.Project) -> dict[str, str]:
+    """Like `refuse`, but return the errors for secrets by key, because these may yet get values."""
+    problems = _explain([project])
+    env_files = {use.file for use in project.env_uses}
+    files = {
+        key: file
+        for key, secret in project.secrets.items()
+        if (file := pathlib.Path(secret.get("file", ""))) not in env_files
+    }
+    if others := [
+        text for file, text in problems.items() if file not in files.values()
+    ]:
+        raise inputs.ComponentError("\n".join(others))
+    return {key: problems[file] for key, file in files.items() if file in problems}
+
+
+def _explain(projects: Sequence[compose.Project]) -> dict[pathlib.Path, str]:
     problems: dict[pathlib.Path, str] = {}
     for project in projects:
         for file, advice in _list_inputs(project):
@@ -28,8 +49,7 @@ def refuse(projects: Sequence[compose.Project]) -> None:
                 f"Application '{project.stack}' uses {env_sources.show(file)}, which git "
                 f"does not track, so the deployment depends on this machine. {advice}"
             )
-    if problems:
-        raise inputs.ComponentError("\n".join(problems.values()))
+    return problems
 
 
 def _list_inputs(project: compose.Project) -> Iterator[tuple[pathlib.Path, str]]:

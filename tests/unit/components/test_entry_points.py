@@ -71,7 +71,7 @@ def unlisted_application():
     az.ComposeStack("notes", {"cluster": swarm, "model": _read()})
 
 
-def existing_hosts():
+def existing_hosts(**more):
     host = az.ExistingHost(
         host_name="a",
         private_ip="10.0.0.4",
@@ -79,7 +79,7 @@ def existing_hosts():
         docker_version="26.1.5",
     )
     swarm = az.SwarmCluster("swarm", {"managers": [host]})
-    az.ComposeStack("notes", {"cluster": swarm, "model": _read()})
+    az.ComposeStack("notes", {"cluster": swarm, "model": _read(), **more})
 
 
 def environment_of_other_languages():
@@ -162,6 +162,19 @@ def test_no_entry_point_deploys_an_untracked_env_file_to_azure(program, monkeypa
     pathlib.Path("web.env").write_text("DEBUG=1\n")
 
     assert "uses web.env, which git does not track" in samples.refusal_of(program)
+
+
+def test_an_untracked_secret_is_refused_unless_its_stack_gets_a_value(monkeypatch):
+    monkeypatch.setattr(stack_hints, "is_deploying_to_azure", lambda: True)
+    pathlib.Path("compose.yaml").write_text(_COMPOSE.replace("password.example", "key"))
+    pathlib.Path("web.env").write_text("")
+    pathlib.Path("key").write_text("of-the-laptop")
+
+    assert "uses key, which git does not track" in samples.refusal_of(existing_hosts)
+    deployed = testing.deploy(lambda: existing_hosts(secrets={"password": "given"}))
+
+    data = deployed.one("swarm:index:Secret").inputs["data"]
+    assert base64.b64decode(data) == b"given"
 
 
 def test_a_cluster_registers_its_outputs(monkeypatch):
