@@ -695,8 +695,8 @@ class Cluster(pulumi.ComponentResource):
         for application, used in order.items():
             name = f"{self._prefix}{application}"
             args: compose_stack.ComposeStackArgs = {
-                **inputs.select(compose_stack.ServiceInputs, self._args),  # type: ignore[typeddict-item]
-                **inputs.select(compose_stack.ImageInputs, self._args),
+                **inputs.select(compose_stack.ServiceInputs, self._args),
+                **inputs.select(compose_stack.ImageInputs, self._args),  # type: ignore[typeddict-item]
                 "cluster": self.swarm,
                 "model": self._applications.models[application],
                 "registry": self.registry,
