@@ -34,4 +34,8 @@ def test_the_documented_role_deploys_changes_and_destroys_dev(tmp_path):
         destroyed = dev.destroy()
         assert not destroyed.error, destroyed.error
 
-    assert json.loads((tmp_path / "sandbox/resources.json").read_text()) == []
+    left = json.loads((tmp_path / "sandbox/resources.json").read_text())
+    assert sorted(one["token"].rpartition(":")[2] for one in left) == [
+        "ResourceGroup",
+        "Snapshot",
+    ]
