@@ -16,6 +16,7 @@ KNOW_THE_TEMPLATE = {
     "azure_swarm/engine_api/automation.py": "hosts run it",
     "azure_swarm/compose/service_specs.py": "builds specs",
     "components/swarm/compose_stack.py": "builds specs",
+    "components/swarm/services/deferred_checks.py": "builds specs",
     "components/swarm/services/log_retention.py": "builds specs",
     "azure_swarm/operate/deployment/drift.py": "names a path in Pulumi's diff",
     "components/swarm/sites/built_in.py": "builds specs",
