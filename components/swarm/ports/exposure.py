@@ -8,7 +8,7 @@ from azure_swarm.components import inputs, last_update, options
 from azure_swarm.components.swarm.ports import entry_points, port_lists
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.compose import published_ports
-from azure_swarm.engine_api import Service, databases, routing
+from azure_swarm.engine_api import Service, databases, roles, routing
 
 
 def refuse_closed_site_ports(
@@ -88,7 +88,7 @@ class Exposure:
         """Without a list, raise a `ComponentError` for a port that the user may want to be public.
 
         The list in its advice keeps the open ports except those of databases, and adds only
-        those that `init` would open without a question.
+        the evident website of a cluster that has none yet.
         """
         if port_lists.AUTO not in self._entries:
             return
@@ -131,7 +131,7 @@ class Exposure:
     ) -> dict[str, set[port_lists.Port]]:
         """Group a service's ports by the reason to keep them closed, which may be empty."""
         model = self._models[name]
-        chosen = entry_points.choose(model, {}, confirm=lambda _: False)
+        chosen = self._choose_new(model)
         specs = last_update.list_specs(name)
         deployed = {key for spec in specs for key in Service(spec).published}
         by_reason: dict[str, set[port_lists.Port]] = {}
@@ -152,6 +152,16 @@ class Exposure:
                 reason = entry_points.explain(model, port, {}) or entry_points.UNCERTAIN
             by_reason.setdefault(reason, set()).add(port.key)
         return by_reason
+
+    def _choose_new(self, model: compose.StackSpec) -> list[compose.PublishedPort]:
+        """Return an application's evident website, unless the real one may be elsewhere."""
+        has_local_site = any(
+            port.is_local and roles.may_serve_web(model.services[port.service])
+            for port in model.published
+        )
+        if has_local_site or self.public & port_lists.read_list(port_lists.OF_SITES):
+            return []
+        return entry_points.choose(model, {}, confirm=lambda _: False)
 
     def list_warnings(self) -> Iterator[str]:
         """List the ports that close or that Azure cannot forward, and unused entries."""

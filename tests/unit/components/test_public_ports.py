@@ -272,6 +272,23 @@ def test_a_setting_that_closes_a_port_of_sites_is_refused_with_its_file():
     )
 
 
+@pytest.mark.parametrize(
+    ("web_ports", "sites", "advice"),
+    [([], True, [80, 443]), (["127.0.0.1:3000:3000"], False, [])],
+)
+def test_the_advice_does_not_take_the_only_other_port_for_the_website(
+    make_program, web_ports, sites, advice
+):
+    services = {
+        "web": {"image": "ours", "ports": web_ports},
+        "vectors": {"image": "qdrant/qdrant", "ports": ["6333:6333"]},
+    }
+
+    program = make_program(services, site_options=built_in.SiteOptions(sites=sites))
+
+    assert read_advice(samples.refusal_of(program)) == advice
+
+
 def test_the_advice_keeps_the_ports_of_sites_open(make_program):
     sites = built_in.SiteOptions(sites=True)
 
