@@ -93,4 +93,6 @@ def _read_monitoring(deployed: cluster.Cluster) -> compose_stack.ComposeFiles:
         groups += yaml.safe_load(text)["groups"]
     files.append(str(find("jobs.yaml")))
     variables = {"ALERTS": yaml.safe_dump({"groups": groups})}
-    return compose_stack.read_compose_files(MONITORING, files, variables)
+    return compose_stack.read_compose_files(
+        MONITORING, files, variables, is_built_in=True
+    )

@@ -140,11 +140,17 @@ class Application(component.Component):
                     self,
                 )
 
+        # The reader has applied the keys that begin with the application's name.
+        secrets = {
+            key: value
+            for key, value in args.secrets.items()
+            if key in files.model.secrets or f"secrets.{key}" not in files.model.outputs
+        }
         stack_args: compose_stack.ComposeStackArgs = {
             **args.service_inputs,  # type: ignore[typeddict-item]
             "cluster": args.swarm.inner,
             "model": files.model,
-            "secrets": args.secrets,
+            "secrets": secrets,
             "registry_accounts": args.registry_accounts,
         }
         if args.registry is not None:

@@ -151,6 +151,7 @@ def read_compose_files(
     provider: pulumi.ProviderResource | None = None,
     replicas: Mapping[str, int] | None = None,
     defaults_version: int = 0,
+    is_built_in: bool = False,
 ) -> ComposeFiles:
     """Read compose files and merge them as `docker stack deploy -c` does.
 
@@ -161,7 +162,7 @@ def read_compose_files(
     `env_files` is the `envFiles` setting, which `azure-swarm env` writes. `provider` replaces the
     default swarm provider, which inspects the images. `replicas` overrides the replicas of
     services, such as `{"web": 4}`. `defaults_version` 3 is the consent to a restart that an
-    upgrade asks for.
+    upgrade asks for. `is_built_in` is only for azure-swarm's own applications.
 
     If `engine`, the hosts' major Docker version, is given, keys that this version would
     ignore are dropped with a warning. An invalid file raises a `ComponentError` that names
@@ -192,7 +193,7 @@ def read_compose_files(
     access = image_volumes.Access(provider=provider, pull=requests.read().pull)
     model = convert_project(project, engine, access)
     model.warnings.extend(schedules.list_unstarted(project, model))
-    if name not in record.BUILT_IN:
+    if not is_built_in:
         upgrade_consent.require_same_reading(project, model, defaults_version)
         variable_upgrade.refuse_changes([project], variables)
         if stack_hints.is_deploying_to_azure():

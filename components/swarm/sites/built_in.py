@@ -201,7 +201,9 @@ def read(routes: sites.Routes, options: SiteOptions) -> compose_stack.ComposeFil
         "GIVEN": "later",
     }
     file = str(_FILES / "compose.yaml")
-    files = compose_stack.read_compose_files(sites.APPLICATION, [file], variables)
+    files = compose_stack.read_compose_files(
+        sites.APPLICATION, [file], variables, is_built_in=True
+    )
 
     # With an alias, the name `proxy` could shadow an application's own service of that
     # name.

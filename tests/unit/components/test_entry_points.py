@@ -88,12 +88,12 @@ def environment_of_other_languages():
     declare("Environment", "shop", applications=files, **given)
 
 
-def parts_of_other_languages():
+def parts_of_other_languages(**more):
     network = declare("Network", "net", ports=(80,), operatorNetworks=_NETWORKS)
     host = declare("Host", "only", network=network)
     swarm = declare("Swarm", "swarm", managers=(host,))
     given = {"composeFiles": ("compose.yaml",), "variables": _VARIABLES}
-    declare("Application", "notes", swarm=swarm, **given)
+    declare("Application", "notes", swarm=swarm, **given, **more)
 
 
 _OTHERS = [
@@ -175,6 +175,25 @@ def test_an_untracked_secret_is_refused_unless_its_stack_gets_a_value(monkeypatc
 
     data = deployed.one("swarm:index:Secret").inputs["data"]
     assert base64.b64decode(data) == b"given"
+
+
+def test_an_application_takes_a_secret_by_the_key_that_the_refusal_prints():
+    secrets = {"notes_password": "given"}
+
+    deployed = testing.deploy(lambda: parts_of_other_languages(secrets=secrets))
+
+    data = deployed.one("swarm:index:Secret").inputs["data"]
+    assert base64.b64decode(data) == b"given"
+
+
+def test_the_name_of_a_built_in_application_skips_no_guard(monkeypatch):
+    monkeypatch.setattr(stack_hints, "is_deploying_to_azure", lambda: True)
+
+    refusal = samples.refusal_of(
+        lambda: az.read_compose_files("monitoring", ["compose.yaml"])
+    )
+
+    assert "uses web.env, which git does not track" in refusal
 
 
 def test_a_cluster_registers_its_outputs(monkeypatch):
