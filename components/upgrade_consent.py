@@ -49,7 +49,7 @@ def require_same_reading(
     refuse_removed(version)
     state = last_update.read_by_urn()
     if older_defaults.may_be_deployed(state):
-        refuse_job_runs(project)
+        _refuse_overrides(project, only_jobs=True)
         return
     if not older_defaults.is_first_update(state):
         return

@@ -4,12 +4,12 @@ from azure_swarm import operate
 from azure_swarm.arm import shares
 from azure_swarm.engine_api import disk
 from azure_swarm.operate import settings_files, terminal
+from azure_swarm.operate.display import tokens
 from azure_swarm.operate.stack import state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers.swarm.volumes import last_snapshot
 
 _GUARD = "swarm:index:SnapshotOnDelete"
-_PLACE = "swarm:index:AttachedDisk"
 
 
 class DiskDeletion:
@@ -20,7 +20,7 @@ class DiskDeletion:
         export = stack.public.whole_export
         self._volumes: dict[str, list[str]] = {}
         """The volumes that each disk has stored, by its id."""
-        for entry in state.list_current(export, _PLACE):
+        for entry in state.list_current(export, tokens.DISK):
             place = {**entry.get("outputs", {}), **entry["inputs"]}
             disk_id = place["diskId"]
             if state.is_owned(export, shares.find_holder(disk_id)):
@@ -75,7 +75,7 @@ class DiskDeletion:
 def refuse_unguarded(stack: Stack) -> None:
     """Raise a `ToolError` if the first update after 0.5.0 would delete a disk without a copy."""
     export = stack.public.whole_export
-    places = state.list_current(export, _PLACE)
+    places = state.list_current(export, tokens.DISK)
     if not places or state.list_current(export, _GUARD):
         return
     # The standard program never drops its disk.

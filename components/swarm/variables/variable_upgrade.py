@@ -30,8 +30,8 @@ def refuse_changes(
         for name, value in variables.items()
         if isinstance(value, stack_variables.Shared)
     )
-    is_affected = older_defaults.is_first_update(last_update.read_by_urn())
-    if not (shared and projects and is_affected):
+    state = last_update.read_by_urn()
+    if not (shared and projects and older_defaults.is_first_update(state)):
         return
 
     read = {project.stack for project in projects}

@@ -256,10 +256,11 @@ class Network(kit.ResourceType):
                 )
 
             context.progress("waiting for its last tasks to end")
-            what = f"network '{state['name']}' to be unused"
-            waiter = waiting.Waiter(what, _DELETE_SECONDS)
+            name = f"network '{state['name']}'"
             try:
-                await objects.delete_when_unused(client, path, waiter, retry_on=_IN_USE)
+                await objects.delete_when_unused(
+                    client, path, name, _DELETE_SECONDS, retry_on=_IN_USE
+                )
             except waiting.DeadlineReached as error:
                 sentence = "Disconnect the containers that do not belong to the stack."
                 raise kit.ResourceError(f"{error} {sentence}") from error

@@ -192,19 +192,22 @@ async def note_leftover(
 
 
 async def delete_when_unused(
-    client: SwarmClient, path: str, waiter: waiting.Waiter, *, retry_on: str = ""
+    client: SwarmClient, path: str, name: str, seconds: float, *, retry_on: str = ""
 ) -> None:
     """Delete an object. Retry after Docker's errors that contain `retry_on`, by default all."""
-    while True:
+
+    async def probe(waiter: waiting.Waiter) -> bool | None:
         try:
             await ignore_missing(client.request("DELETE", path))
-            return
         except EngineError as error:
             # A task that is shutting down still uses the object for a moment.
             if retry_on not in str(error):
                 raise
             waiter.last_seen = str(error)
-        await waiter.pause()
+            return None
+        return True
+
+    await waiting.wait_for(f"{name} to be unused", probe, seconds=seconds)
 
 
 async def _delete_superseded(
@@ -212,9 +215,8 @@ async def _delete_superseded(
     path: str,
     warn: Callable[[str], None],
 ) -> None:
-    waiter = waiting.Waiter(f"{path} to be unused", _SWEEP_SECONDS)
     try:
-        await delete_when_unused(client, path, waiter)
+        await delete_when_unused(client, path, path, _SWEEP_SECONDS)
     except waiting.DeadlineReached:
         # Something other than a service uses the object. Retry after the next service is
         # deployed.
