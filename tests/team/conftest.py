@@ -7,6 +7,7 @@ import types
 import pytest
 
 from azure_swarm.providers.swarm.volumes import snapshots
+from tests.team import released_version
 from tests.team.fast_lab import FastLab
 from tests.team.lab import Lab
 
@@ -46,3 +47,9 @@ def fast_lab(tmp_path, tmp_path_factory):
 def any_lab(request):
     """The fast lab in CI, and also the lab with the real Pulumi among the long tests."""
     return request.getfixturevalue(request.param)
+
+
+@pytest.fixture(scope="session")
+def old(tmp_path_factory):
+    """The released 0.5.0, for use with `lab`."""
+    return released_version.ReleasedVersion("b4495a7", tmp_path_factory.mktemp("old"))

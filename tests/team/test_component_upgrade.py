@@ -5,7 +5,7 @@ import json
 import pytest
 
 from azure_swarm.engine_api import Service, databases
-from tests.team import notes, released_version
+from tests.team import notes
 from tests.team.own_programs import FAST, Program
 
 _CODE = """
@@ -31,11 +31,6 @@ _DATABASE = {
     "deploy": FAST,
 }
 _SEED = {"image": "seed:1", "deploy": {"mode": "replicated-job"}}
-
-
-@pytest.fixture(scope="module")
-def old(tmp_path_factory):
-    return released_version.ReleasedVersion("b4495a7", tmp_path_factory.mktemp("old"))
 
 
 def _list_tasks(program):

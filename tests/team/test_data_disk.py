@@ -9,16 +9,13 @@ from azure_swarm.operate import messages
 from azure_swarm.operate.health import doctor, inspection, volume_checks
 from azure_swarm.providers.swarm.transport import resource_manager
 from azure_swarm.providers.swarm.volumes import snapshots
-from tests.team import notes, starting_points
+from tests.team import notes
 from tests.unit.operate import samples
 
 
 @pytest.fixture
-@starting_points.shared
 def ada(fast_lab):
-    checkout = fast_lab.start({"db": notes.DATABASE}, volumes=notes.VOLUMES)
-    checkout.must("up --yes")
-    return checkout
+    return notes.deploy(fast_lab, {"db": notes.DATABASE}, notes.VOLUMES)
 
 
 async def refuse(*_arguments):

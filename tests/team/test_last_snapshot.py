@@ -13,7 +13,8 @@ from azure_swarm.providers.swarm.types import host_ready
 from azure_swarm.providers.swarm.volumes import managed_disk
 from azure_swarm.sandbox import rights, store, topology
 from tests import checkout
-from tests.team import notes, released_version, starting_points, test_shared_group
+from tests.team import notes, test_shared_group
+from tests.team.ahead import unwrap
 from tests.team.own_programs import DB, WEB, Program
 
 _CLUSTER = 'Cluster("c", ARGS)'
@@ -22,11 +23,8 @@ _DESTROY = "destroy --yes --skip-preview"
 
 
 @pytest.fixture
-@starting_points.shared
 def ada(fast_lab):
-    checkout = fast_lab.start({"db": notes.DATABASE}, volumes=notes.VOLUMES)
-    checkout.must("up --yes")
-    return checkout
+    return notes.deploy(fast_lab, {"db": notes.DATABASE}, notes.VOLUMES)
 
 
 def _list_records(lab, token):
@@ -41,10 +39,6 @@ def _deny_other_groups(person):
     """Give a person a role on the stack's own resource group alone."""
     (disk,) = _list_records(person.lab, topology.DISK)
     person.variables[rights.SCOPES] = disk.id.partition("/providers/")[0]
-
-
-def _unwrap(text):
-    return " ".join(text.split())
 
 
 def test_a_removed_cluster_leaves_a_snapshot_with_its_last_writes(lab):
@@ -86,7 +80,7 @@ def test_without_the_right_destroy_deletes_nothing_and_both_ways_work(lab, code)
     records = lab._records.read_text()
     _deny_other_groups(program.ada)
 
-    text = _unwrap(program.pulumi(_DESTROY, fails=True))
+    text = unwrap(program.pulumi(_DESTROY, fails=True))
 
     assert program.list_urns() == urns
     assert lab._records.read_text() == records
@@ -135,7 +129,7 @@ def test_down_says_what_it_keeps_and_backups_finds_it(ada):
     destroyed = ada.must("down --yes")
 
     (copy,) = _list_copies(ada.lab)
-    assert f"az snapshot delete --ids {copy}" in _unwrap(destroyed.text)
+    assert f"az snapshot delete --ids {copy}" in unwrap(destroyed.text)
     assert f"storageSource: {copy}" in ada.must("backups").text
 
 
@@ -148,9 +142,7 @@ def test_down_follows_the_setting_without_an_update(ada):
     assert refused.code != 0
     assert ada.lab._records.read_text() == records
     advice = r"set allowDataLoss to (\[.*?\])\. Then repeat"
-    ada.set(
-        "dev", allowDataLoss=json.loads(re.search(advice, _unwrap(refused.text))[1])
-    )
+    ada.set("dev", allowDataLoss=json.loads(re.search(advice, unwrap(refused.text))[1]))
     assert "Only its backups stay" in ada.must("down --yes").text
     assert json.loads(ada.lab._records.read_text()) == []
 
@@ -177,7 +169,7 @@ def test_a_volume_that_no_service_mounts_any_more_still_gets_its_copy(ada):
 
     text = ada.must("down --yes").text
 
-    assert "volumes: notes_data, notes_new" in _unwrap(text)
+    assert "volumes: notes_data, notes_new" in unwrap(text)
     assert len(_list_copies(ada.lab)) == 1
 
 
@@ -272,10 +264,7 @@ def test_one_application_is_released_beside_later_resources(lab, protect):
         assert "nginx:1.28" in json.dumps(machines.swarm.objects.list_specs())
 
 
-def test_a_disk_that_0_5_0_has_deployed_does_not_go_without_a_copy(
-    lab, tmp_path_factory
-):
-    old = released_version.ReleasedVersion("b4495a7", tmp_path_factory.mktemp("old"))
+def test_a_disk_that_0_5_0_has_deployed_does_not_go_without_a_copy(lab, old):
     program = Program(lab, 'Cluster("c", ARGS | {"defaults_version": 3})', db=DB)
     old.must(program.ada, f"pulumi {notes.PLAIN_UP}")
     program.write("")

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from azure_swarm.engine_api import Service
-from tests.team import notes, own_programs, released_version
+from tests.team import notes, own_programs
 from tests.team.lab import FAST, WEB
 
 _CONSENT = "azure-swarm pulumi config set defaultsVersion 3 -s dev --cloud azure"
@@ -28,11 +28,6 @@ model = read_compose_files("notes", ["compose.yaml"]).model
 swarm = SwarmCluster("swarm", {"defaults_version": 3, "managers": [host]})
 ComposeStack("notes", {"cluster": swarm, "model": model})
 """
-
-
-@pytest.fixture(scope="module")
-def old(tmp_path_factory):
-    return released_version.ReleasedVersion("b4495a7", tmp_path_factory.mktemp("old"))
 
 
 def _start(old, lab, services, version, env="", **sections):

@@ -8,7 +8,7 @@ import yaml
 
 from azure_swarm.sandbox import topology
 from tests import checkout, manual
-from tests.team import checkouts, released_version
+from tests.team import checkouts
 from tests.team.lab import FAST
 from tests.unit import test_programs
 
@@ -109,8 +109,7 @@ def test_a_published_database_is_refused_until_the_advice_is_followed(fast_lab, 
     assert program.list_public_ports() == [80]
 
 
-def test_an_upgrade_closes_no_open_port_unasked(lab, tmp_path_factory):
-    old = released_version.ReleasedVersion("b4495a7", tmp_path_factory.mktemp("old"))
+def test_an_upgrade_closes_no_open_port_unasked(lab, old):
     web = {"image": "nginx:1.27", "ports": ["8080:80"], "deploy": FAST}
     ada = old.start(
         lab,
