@@ -28,7 +28,7 @@ _INTERNAL = re.compile(
     r"(^|[/_-])(minio|azurite|localstack|grafana|prometheus|jaeger\w*|zipkin|kibana|loki|seq"
     r"|flower|portainer|dozzle|keycloak|meilisearch|typesense|solr|vault|consul|registry"
     r"|debug|exporter|collector|sonarqube|swagger-ui|storybook|selenium|greenmail"
-    rf"|buggregator|{TOOL.pattern})($|[/_-])"
+    rf"|buggregator|logstash|fluentd|fluent-bit|{TOOL.pattern})($|[/_-])"
 )
 # Such a service may be the application, or a tool for its operators.
 _DOUBTFUL = re.compile(r"(^|[/_-])(admin|dashboard|studio|docs|tests?)($|[/_-])")
