@@ -60,6 +60,8 @@ def test_a_removed_cluster_leaves_a_snapshot_with_its_last_writes(lab):
     assert _list_records(lab, topology.DISK) == []
     assert "keeps the data disk's volumes: notes_data. It costs about 0.05 USD" in text
     assert f"az snapshot delete --ids {copy}" in text
+    assert "declares a VolumeDisk, set its input source instead" in text
+    assert "Restored databases keep their old passwords" in text
 
     name, source = re.search(r"from it, set (\w+) to (\S+)", text).groups()
     program.write(f'Cluster("c", ARGS | {{"{name}": "{source}"}})')
@@ -202,6 +204,19 @@ def test_a_stack_whose_first_release_has_failed_is_guarded(any_lab):
     assert len(_list_copies(any_lab)) == 1
 
 
+def test_a_refused_down_keeps_the_service_of_a_failed_release_in_the_state(lab):
+    program = Program(lab, _CLUSTER, db=DB, web=WEB | {"image": "nginx:broken"})
+    program.up(fails=True)
+    urns = program.list_urns()
+    _deny_other_groups(program.ada)
+
+    refused = program.ada.run("down --yes")
+
+    assert refused.code
+    assert "its last snapshot could not be taken" in unwrap(refused.text)
+    assert program.list_urns() == urns
+
+
 def test_a_disk_that_is_gone_already_does_not_block_down(ada):
     gone = resource_manager.RequestRefused(404, "ResourceNotFound")
 
@@ -276,3 +291,15 @@ def test_a_disk_that_0_5_0_has_deployed_does_not_go_without_a_copy(lab, old):
 
     (copy,) = _list_copies(lab)
     assert f"az snapshot delete --ids {copy}" in text
+
+
+def test_a_cluster_that_0_5_0_has_deployed_can_go_after_one_update(lab, old):
+    program = Program(lab, 'Cluster("c", ARGS | {"defaults_version": 3})', db=DB)
+    old.must(program.ada, f"pulumi {notes.PLAIN_UP}")
+
+    program.ada.must("up --yes")
+    program.write("")
+    program.ada.must("up --yes")
+
+    assert sum("/last-" in copy for copy in _list_copies(lab)) == 1
+    assert _list_records(lab, topology.DISK) == []

@@ -32,8 +32,9 @@ async def keep(
         f"disk's volumes: {', '.join(volumes)}. It costs about "
         f"{prices['perMonth']['snapshot']:.2f} {prices['currency']} a month for each GiB of data.\n"
         f"To start a new data disk from it, set {wording.spell('storageSource')} to {snapshot.id}\n"
-        "A VolumeDisk takes it as its source. Databases keep their old passwords, which a new "
-        "cluster does not generate again (docs/secrets.md#after-a-restore).\n"
+        "If your program declares a VolumeDisk, set its input source instead.\n"
+        "Restored databases keep their old passwords, but a new cluster generates new ones. "
+        "See docs/secrets.md#after-a-restore.\n"
         f"To delete it, run: az snapshot delete --ids {snapshot.id}"
     )
 
