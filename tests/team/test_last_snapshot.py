@@ -6,6 +6,7 @@ from unittest import mock
 
 import pytest
 
+from azure_swarm.engine_api import Service
 from azure_swarm.operate import clouds
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.transport import resource_manager
@@ -33,6 +34,11 @@ def _list_records(lab, token):
 
 def _list_copies(lab):
     return [record.id for record in _list_records(lab, topology.SNAPSHOT)]
+
+
+def _read_secret(lab):
+    (secret,) = Service(lab.specs()["notes_db"]).secrets
+    return lab.machines["dev"].swarm.objects.contents[secret["SecretID"]].decode()
 
 
 def _deny_other_groups(person):
@@ -133,6 +139,27 @@ def test_down_says_what_it_keeps_and_backups_finds_it(ada):
     (copy,) = _list_copies(ada.lab)
     assert f"az snapshot delete --ids {copy}" in unwrap(destroyed.text)
     assert f"storageSource: {copy}" in ada.must("backups").text
+
+
+def test_a_stack_from_the_last_snapshot_keeps_its_generated_secrets(any_lab):
+    ada = any_lab.start(
+        {"db": notes.DATABASE | {"secrets": ["db.password"]}},
+        {"password.example": "change-me"},
+        volumes=notes.VOLUMES,
+        secrets={"db.password": {"file": "password.example"}},
+    )
+    ada.must("up --yes")
+    password = _read_secret(any_lab)
+
+    text = unwrap(ada.must("down --yes").text)
+    ada.set("dev", storageSource=re.search(r"set storageSource to (\S+)", text)[1])
+    ada.commit()
+    ada.must("up --yes")
+
+    assert len(password) == 32
+    assert _read_secret(any_lab) == password
+    assert "Saved the generated secrets (notes_db.password)" in text
+    assert password not in text + (ada.folder / "deploy/Pulumi.dev.yaml").read_text()
 
 
 def test_down_follows_the_setting_without_an_update(ada):
@@ -293,6 +320,7 @@ def test_a_disk_that_0_5_0_has_deployed_does_not_go_without_a_copy(lab, old):
     assert f"az snapshot delete --ids {copy}" in text
 
 
+@pytest.mark.long
 def test_a_cluster_that_0_5_0_has_deployed_can_go_after_one_update(lab, old):
     program = Program(lab, 'Cluster("c", ARGS | {"defaults_version": 3})', db=DB)
     old.must(program.ada, f"pulumi {notes.PLAIN_UP}")

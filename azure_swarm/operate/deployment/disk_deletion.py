@@ -1,5 +1,7 @@
 """Decides and says what a command keeps of the data disks that it deletes."""
 
+import json
+
 from azure_swarm import operate
 from azure_swarm.arm import shares
 from azure_swarm.engine_api import disk
@@ -59,17 +61,43 @@ class DiskDeletion:
                 )
 
     def prepare(self) -> None:
-        """Try out the last snapshots, and take those for which 0.5.0 has left no resource."""
+        """Try out the last snapshots, and save the secrets that their data needs.
+
+        Take the snapshots for which 0.5.0 has left no resource.
+        """
         if state.list_protected(self._stack.public.whole_export):
             # Pulumi is going to refuse the deletion.
             return
         azure = self._stack.cloud.make_manager()
-        for disk_id in sorted(self._volumes.keys() - self._expendable):
+        kept = sorted(self._volumes.keys() - self._expendable)
+        for disk_id in kept:
             volumes = self._volumes[disk_id]
             if disk_id in self._guarded:
                 operate.run(last_snapshot.try_out(azure, disk_id, volumes))
             elif text := operate.run(last_snapshot.keep(azure, disk_id, volumes)):
                 terminal.log(text)
+        if kept and settings_files.runs_our_program(self._stack.project.folder):
+            _save_generated_secrets(self._stack)
+
+
+def _save_generated_secrets(stack: Stack) -> None:
+    """Copy the generated secrets from the state, which is about to go, into the settings."""
+    applications = state.list_ours(stack.whole_export, "ComposeStack")
+    prefixes = tuple(f"{state.get_name(one['urn'])}_" for one in applications)
+    saved = []
+    for token in state.list_current(stack.whole_export, "swarm:index:RandomToken"):
+        name = state.get_name(token["urn"])
+        if name.startswith(prefixes):
+            value = state.reveal(token["outputs"]["value"])
+            key = f"secrets[{json.dumps(name)}]"
+            stack.pulumi.write_text(value, "config", "set", "--secret", "--path", key)
+            saved.append(name)
+    if saved:
+        terminal.log(
+            f"Saved the generated secrets ({', '.join(saved)}), encrypted, in "
+            f"Pulumi.{stack.name}.yaml. Commit that file, because the data in the last "
+            "snapshot needs them."
+        )
 
 
 def refuse_unguarded(stack: Stack) -> None:

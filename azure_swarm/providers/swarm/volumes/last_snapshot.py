@@ -33,8 +33,8 @@ async def keep(
         f"{prices['perMonth']['snapshot']:.2f} {prices['currency']} a month for each GiB of data.\n"
         f"To start a new data disk from it, set {wording.spell('storageSource')} to {snapshot.id}\n"
         "If your program declares a VolumeDisk, set its input source instead.\n"
-        "Restored databases keep their old passwords, but a new cluster generates new ones. "
-        "See docs/secrets.md#after-a-restore.\n"
+        "Restored databases keep their old passwords, so deploy them with the same secrets "
+        "(docs/backups.md#after-the-environment-is-gone).\n"
         f"To delete it, run: az snapshot delete --ids {snapshot.id}"
     )
 
