@@ -245,7 +245,7 @@ def test_a_migration_with_an_older_secret_value_does_not_run(fast_lab, hosts):
     runs = one_source.watch_migrations(fast_lab)
     ada.must(UP)
     ada.write("flyway.conf", "TARGET=42\n")
-    ada.must("env import flyway.conf")
+    ada.must("env import flyway.conf --yes")
     ada.commit()
     fast_lab.fails = lambda container: "TARGET=42" in container.get("Env", ())
     assert ada.run(UP).code

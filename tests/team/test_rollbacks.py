@@ -206,7 +206,7 @@ def test_a_mounted_env_file_is_left_alone(fast_lab):
     ada = fast_lab.start({"web": web}, {".env": "PASSWORD=local"})
     for version in ("v1", "v2"):
         ada.write(".env", f"PASSWORD=of-{version}")
-        ada.must("env import")
+        ada.must("env import --yes")
         ada.release(version)
 
     ada.must("rollback --yes")

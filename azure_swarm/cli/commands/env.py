@@ -41,8 +41,8 @@ def run(stack: Stack, action: str, name: str, file: str, as_json: bool) -> int:
         files = _Files(stack)
         if action == "import":
             contents = files.plan_import(name, file)
-            if _connect_terminal(name):
-                files.confirm_overwriting(contents)
+            _connect_terminal(name)
+            files.confirm_overwriting(contents)
             files.save(contents)
             files.warn_of_debug_settings(contents)
         elif action == "set":
@@ -145,7 +145,8 @@ class _Files:
             if messages.confirm("\n".join(lines)):
                 return
         raise operate.ToolError(
-            f"Nothing was imported. '{stack.hints.env('set', 'NAME')}' sets a single entry."
+            f"Nothing was imported. '{stack.hints.env('set', 'NAME')}' sets a single entry. "
+            "To replace the stored values without a question, add --yes."
         )
 
     def warn_of_debug_settings(self, contents: _Changes) -> None:
@@ -242,14 +243,11 @@ class _Files:
         return files[0]
 
 
-def _connect_terminal(source: str) -> bool:
-    """Return whether a user can answer. If stdin was the source, reopen it on the terminal."""
-    if os.environ.get("CI") or not sys.stderr.isatty():
-        return False
+def _connect_terminal(source: str) -> None:
+    """If stdin was the source, reopen it on the terminal, so that a user can answer."""
     if source in ("/dev/stdin", "/dev/fd/0"):
         with contextlib.suppress(OSError):
             os.dup2(os.open("/dev/tty", os.O_RDONLY), 0)
-    return sys.stdin is not None and sys.stdin.isatty()
 
 
 def _read_value(name: str) -> str:

@@ -289,7 +289,7 @@ class Team:
 
     def _import(self, event, line):
         person = event.actor if event.actor in self.repository.laptops else "ada"
-        command = self._run(Event("import_env", person, event.stack), line)
+        command = self._run(Event("import_env", person, event.stack), f"{line} --yes")
         if command.code:
             self._report("The advice of a refusal works.", line, command)
         named = set(line.split()) & set(self._app.env_files)

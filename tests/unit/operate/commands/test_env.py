@@ -96,7 +96,8 @@ def test_another_file_can_take_the_place_of_a_missing_one(run, stack, tmp_path):
     assert load_web(stack)["image"] == "web:2"
 
 
-def test_a_second_import_names_the_changes(run, tmp_path, capsys):
+def test_a_second_import_names_the_changes(run, tmp_path, capsys, monkeypatch):
+    monkeypatch.setenv("PULUMI_SKIP_CONFIRMATIONS", "true")
     run("import")
     (tmp_path / "web.env").write_text("A=1\nNEW=2")
 
@@ -181,15 +182,18 @@ def test_new_entries_and_comments_need_no_answer(import_again, stack):
     assert load_web(stack)["environment"]["NEW"] == "1"
 
 
-@pytest.mark.parametrize("variable", ["CI", "PULUMI_SKIP_CONFIRMATIONS"])
-def test_a_script_on_a_terminal_needs_no_answer(
-    import_again, stack, monkeypatch, variable
+def test_without_a_terminal_a_second_import_keeps_the_stored_values(
+    run, stack, tmp_path, monkeypatch
 ):
-    monkeypatch.setenv(variable, "true")
+    monkeypatch.setenv("CI", "true")
+    run("import")
+    before = dict(stack.pulumi.files)
+    (tmp_path / "web.env").write_text("A=of-the-laptop")
 
-    import_again("WORD=new", b"no\n")
+    with pytest.raises(operate.ToolError, match="Nothing was imported.* add --yes"):
+        run("import")
 
-    assert load_web(stack)["environment"]["WORD"] == "new"
+    assert stack.pulumi.files == before
 
 
 def test_an_invalid_file_is_refused_before_its_lines_are_named(import_again, capsys):
@@ -294,7 +298,7 @@ def test_a_value_among_the_arguments_is_refused_and_not_repeated(value, capsys):
 def test_the_answer_comes_from_the_terminal_if_stdin_is_the_file():
     program = (
         "from azure_swarm.cli.commands import env;"
-        "print(env._connect_terminal('.env'), env._connect_terminal('/dev/fd/0'), input())"
+        "env._connect_terminal('/dev/fd/0'); print(input())"
     )
     keyboard, terminal = os.openpty()
     os.write(keyboard, b"no\n")
@@ -318,4 +322,4 @@ def test_the_answer_comes_from_the_terminal_if_stdin_is_the_file():
     os.close(keyboard)
     os.close(terminal)
 
-    assert shown == b"False True no\n"
+    assert shown == b"no\n"
