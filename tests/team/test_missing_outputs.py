@@ -111,22 +111,32 @@ def test_an_unknown_value_is_not_missing_and_announces_no_certain_restart(lab):
     assert lab.specs("dev")["notes_api"] == before
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
-    ("value", "garbled", "meant"),
-    [("10485760.0", "1.048576e+07", "10485760"), ('["a"]', "['a']", '["a"]')],
+    ("value", "text"),
+    [
+        ("12345678.0", "12345678"),
+        pytest.param("1234567.5", "1234567.5", marks=pytest.mark.long),
+    ],
 )
-def test_an_output_that_is_garbled_as_a_string_causes_a_warning(
-    fast_lab, value, garbled, meant
-):
-    """Release 0.4.0 deployed the same texts, and an upgrade must not restart a service."""
+def test_a_number_from_an_output_arrives_in_full(fast_lab, value, text):
     output = f"pulumi.Output.from_input({value})"
     ada = start(fast_lab, output, {"environment": {"A": "${HOST}"}})
 
-    warned = ada.must("up -s dev --yes").text
-    before = read_variables(fast_lab)
-    advice = re.search(r"add (\.apply.*) to that", warned)[1]
-    set_host(ada, output + advice)
+    ada.must("up -s dev --yes")
 
-    assert "is not a string" not in ada.must("up -s dev --yes").text
-    assert (before, read_variables(fast_lab)) == ([f"A={garbled}"], [f"A={meant}"])
+    assert read_variables(fast_lab) == [f"A={text}"]
+
+
+@pytest.mark.long
+def test_a_list_from_an_output_is_refused_until_it_is_converted(fast_lab):
+    output = 'pulumi.Output.from_input(["a"])'
+    ada = start(fast_lab, '"a"', {"environment": {"A": "${HOST}"}})
+    ada.must("up -s dev --yes")
+    set_host(ada, output)
+
+    refused = ada.run("up -s dev --yes")
+    assert (refused.code, read_variables(fast_lab)) == (1, ["A=a"])
+    set_host(ada, output + re.search(r"add (\.apply.*?) to that", refused.text)[1])
+    ada.must("up -s dev --yes")
+
+    assert read_variables(fast_lab) == ['A=["a"]']

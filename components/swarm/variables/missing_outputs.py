@@ -5,9 +5,11 @@ variable that is not set. Pulumi runs none of these checks for a value that a pr
 """
 
 import base64
+import decimal
 import fnmatch
 import functools
 import glob
+import math
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -64,8 +66,7 @@ def guard(model: compose.StackSpec) -> None:
 def _check(model: compose.StackSpec, name: str, value: object) -> object:
     """Return an output's value, after refusing a lost value or saying what takes its place."""
     if value not in (None, ""):
-        _warn_of_type(name, value)
-        return value
+        return _make_text(model, name, value)
     substitutes = set()
     for owner, text, deployed in _list_texts(model):
         parts = secret_texts.split(text)
@@ -86,20 +87,20 @@ def _check(model: compose.StackSpec, name: str, value: object) -> object:
     return value
 
 
-def _warn_of_type(name: str, value: object) -> None:
-    """Warn if a value's text is probably not meant. Correcting it would restart services."""
+def _make_text(model: compose.StackSpec, name: str, value: object) -> object:
+    """Return a number without an exponent. Refuse a list or a map, unless it is deployed."""
+    if isinstance(value, float) and math.isfinite(value):
+        # Pulumi delivers every number as a float.
+        return f"{decimal.Decimal(repr(value)).normalize():f}"
     if isinstance(value, list | dict):
-        form = "a Python literal"
-        conversion = "json.dumps"
-    elif isinstance(value, float) and "e+" in scalars.format_scalar(value):
-        form = "a number with an exponent"
-        conversion = "int" if value.is_integer() else "str"
-    else:
-        return
-    pulumi.warn(
-        f"The variable {name} is not a string, so containers receive {form}. "
-        f"To convert it, add .apply({conversion}) to that output."
-    )
+        deployed = (text for _, _, texts in _list_texts(model) for text in texts)
+        if not any(str(value) in text for text in deployed):
+            raise inputs.ComponentError(
+                f"The variable {name} must be a string or a number; got a "
+                f"{'list' if isinstance(value, list) else 'map'}. "
+                "To convert it, add .apply(json.dumps) to that output."
+            )
+    return value
 
 
 def _replaces_value(name: str, parts: _Parts, deployed: Sequence[str]) -> bool:
