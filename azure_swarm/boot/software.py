@@ -51,7 +51,7 @@ _RESOLVED = "/etc/systemd/resolved.conf.d/50-azure-swarm.conf"
 _OLDER_MANAGERS = "/etc/systemd/system/docker.service.d/50-azure-swarm-join.conf"
 _WITHOUT_ALPN = "[Service]\nEnvironment=GRPC_ENFORCE_ALPN_ENABLED=false\n"
 # The audit rules load before containerd starts, and a rule needs its file's folder.
-AUDITED_FOLDERS = {"/etc/tmpfiles.d/azure-swarm.conf": "d /run/containerd 0711\n"}
+AUDITED_FOLDERS = {"/etc/tmpfiles.d/azure-swarm-audit.conf": "d /run/containerd 0711\n"}
 FIREWALL = "container-firewall.service"
 METRICS = "swarm-metrics.service"
 # Not in `_FOLDER`, which is read-only on Flatcar.

@@ -1,8 +1,8 @@
 generations:
-  manager-0: 9623b5
+  manager-0: 2db2c7
   net-jump: 6a8c6d
-  worker-0: 9623b5
-  worker-1: 9623b5
+  worker-0: 2db2c7
+  worker-1: 2db2c7
 resources:
 - type: azure-native:compute:Disk
   name: volumes

@@ -1,11 +1,11 @@
 generations:
-  manager-0: '229563'
-  manager-1: f27f3c
-  manager-2: c96455
+  manager-0: 08fc64
+  manager-1: e7c0ef
+  manager-2: aca39e
   net-jump: a137b7
-  worker-0: 4a8780
-  worker-1: cd08e8
-  worker-2: '425279'
+  worker-0: 0f2084
+  worker-1: 550b06
+  worker-2: 52a5d7
 resources:
 - type: azure-native:authorization:ManagementLockByScope
   name: registry-lock

@@ -1,8 +1,8 @@
 generations:
-  manager-0: fdc83e
+  manager-0: 623c5e
   net-jump: 0740ec
-  worker-0: fdc83e
-  worker-1: fdc83e
+  worker-0: 623c5e
+  worker-1: 623c5e
 resources:
 - type: azure-native:compute:Disk
   name: volumes

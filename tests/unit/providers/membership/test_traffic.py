@@ -2,7 +2,9 @@
 
 import pytest
 
+from azure_swarm.boot import software, upkeep
 from azure_swarm.providers import kit
+from azure_swarm.providers.swarm.membership import traffic
 from tests.doubles import swarm_provider, virtual_time
 
 _DRIFT = {"availability": kit.Change(kit.ChangeKind.UPDATE)}
@@ -102,3 +104,7 @@ def test_a_host_leaves_as_soon_as_the_load_balancer_knows_the_new_one_whatever_t
     provider.delete(node)
 
     assert 15 <= provider.machines.times[0] - start < 20
+
+
+def test_the_marker_of_a_drained_host_is_no_file_that_updates_rewrite():
+    assert traffic._LASTING not in upkeep.make_script(software.Software())
