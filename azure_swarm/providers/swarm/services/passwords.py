@@ -19,6 +19,7 @@ from azure_swarm.engine_api.nodes import read_hostname
 from azure_swarm.providers import kit
 from azure_swarm.providers.kit import Plain
 from azure_swarm.providers.swarm.services import password_advice
+from azure_swarm.providers.swarm.transport import waiting
 from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClient,
     SwarmClientSource,
@@ -36,6 +37,10 @@ _MYSQL_LOGIN = (
     f"MYSQL_PWD=$password {password_advice.MYSQL_CLIENT} --no-defaults "
     '--connect-timeout=5 -h "{host}" -u "$user" -e "DO 1"'
 )
+
+
+class _NoAnswerError(kit.ResourceError):
+    """A database's container runs, but its server neither accepts nor rejects a login."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -95,7 +100,10 @@ class _Database:
         except kit.ResourceError as error:
             if any(rejection in str(error) for rejection in _REJECTIONS):
                 return False
-            raise
+            if "not found" in str(error):
+                # The image has no client, or no shell.
+                raise
+            raise _NoAnswerError(str(error)) from error
         return True
 
     def advise(self, account: Account, commands: hints.Hints) -> str:
@@ -303,9 +311,16 @@ async def _try(
         remedy = "Create that user in the database first, or keep the old name."
 
     try:
-        if await database.accepts(new):
+        if await _ask_patiently(database, new):
             return []
     except kit.ResourceError as error:
+        if receivers and isinstance(error, _NoAnswerError):
+            text = (
+                f"Service '{name}' does not answer a login with the {subject}, so "
+                f"{', '.join(receivers)} might be locked out. Run the same command again once it "
+                f"accepts connections. {' '.join(str(error).split())}"
+            )
+            return [Finding(name, text, locks_out=True)]
         text = (
             f"The {subject} could not be checked against service '{name}'. If its volume "
             "already has files, the variable has no effect, and clients may be locked out "
@@ -320,6 +335,19 @@ async def _try(
         f"only to an empty volume. {effect}. {remedy}"
     )
     return [Finding(name, text, bool(receivers), _show_old(name, old, new, commands))]
+
+
+async def _ask_patiently(database: _Database, account: Account) -> bool:
+    """Return `database.accepts`, after waiting briefly for a server that is busy or starting."""
+    waiter = waiting.Waiter("the database to answer", _SECONDS)
+    while True:
+        try:
+            return await database.accepts(account)
+        except _NoAnswerError as error:
+            try:
+                await waiter.pause()
+            except waiting.DeadlineReached:
+                raise error from None
 
 
 def _show_old(name: str, old: Account, new: Account, commands: hints.Hints) -> str:
