@@ -1,6 +1,7 @@
 """How `restore` replaces several volumes together, also with another stack's backup."""
 
 import copy
+import math
 import re
 
 import pytest
@@ -268,3 +269,23 @@ def test_a_source_for_an_existing_disk_leads_to_restore(story):
         re.search("run: azure-swarm (restore .*)", note)[1] + " --yes", cloud=None
     )
     assert read_first_rows(story.volumes) == _RESTORED
+
+
+def test_a_lost_connection_names_the_services_that_stay_stopped(story, monkeypatch):
+    machines = story.lab.machines["dev"]
+    stop = disk_services.stop
+
+    async def stop_and_disconnect(*arguments):
+        await stop(*arguments)
+        machines.cut_until = math.inf
+
+    with monkeypatch.context() as patch:
+        patch.setattr(disk_services, "stop", stop_and_disconnect)
+        failed = story.ada.run("restore data --yes")
+    machines.cut_until = 0
+
+    assert failed.code == 1
+    assert "notes_db may stay stopped. Repeat this command" in failed.text
+    assert story.lab.tasks("notes_db") == []
+    story.ada.must("restore data --yes")
+    assert read_first_rows(story.volumes)[0] == _RESTORED[0]

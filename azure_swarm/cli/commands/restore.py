@@ -459,7 +459,14 @@ async def _swap(
                 "been restored. Repeat this command before you run 'up' or 'recover'."
             )
         else:
-            resumed = await disk_services.resume(client, services)
+            try:
+                resumed = await disk_services.resume(client, services)
+            except BaseException:
+                terminal.log(
+                    f"{', '.join(users)} may stay stopped. Repeat this command once the "
+                    "swarm responds."
+                )
+                raise
             if kept is None:
                 # After a swap, the caller waits for the services.
                 await disk_services.wait_until_back(client, _CONTEXT, resumed)
