@@ -13,7 +13,7 @@ from azure_swarm import hints
 # An action group of Azure Monitor has at most ten webhooks.
 _MOST = 10
 _URL = r"https?://[^\s/?#]+([/?#]\S*)?"
-_ADDRESS = r"[^@\s:/,;]+@[^@\s:/,;]+\.[^@\s:/,;]+"
+_ADDRESS = r"""(?!['"])[^@\s:/,;<>]+@[^@\s:/,;<>]+\.[^@\s:/,;<>'"]+"""
 _PREFIX = r"(?i:email|slack|teams|discord|webhook):"
 _SEPARATOR = re.compile(rf"[,;](?={_PREFIX}|https?://|{_ADDRESS}([,;]|$))")
 _DISCORD = (

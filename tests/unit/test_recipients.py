@@ -56,6 +56,8 @@ def test_recipients_are_separated_as_people_type_them(separator):
     ("setting", "expected"),
     [
         (f"{MAIL} hooks.example.org/secret", "(entry 2 is neither)"),
+        (f"<{MAIL}>", "e-mail addresses and webhook URLs"),
+        (f"'{MAIL}'", "e-mail addresses and webhook URLs"),
         (f"slack:{MAIL}", "e-mail addresses and webhook URLs"),
         (f"telegram:{HOOK}/secret", "e-mail addresses and webhook URLs"),
         (" ".join(f"{HOOK}/{number}" for number in range(11)), "at most 10 recipients"),
