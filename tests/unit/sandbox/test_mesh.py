@@ -1,5 +1,6 @@
 """The replacement for IPVS: from the engine's services and tasks to iptables rules."""
 
+import subprocess
 import types
 
 import pytest
@@ -89,6 +90,21 @@ def test_the_tasks_behind_a_virtual_address_take_turns():
         "-A MESH -d 10.0.1.2 -m statistic --mode nth --every 2 --packet 0 -j DNAT "
         "--to-destination 10.0.1.7",
         "-A MESH -d 10.0.1.2 -j DNAT --to-destination 10.0.1.8",
+    ]
+
+
+def test_the_address_of_a_deleted_service_is_given_up():
+    listed = ("10.0.1.4/24", "10.0.1.2/32", "10.0.1.5/32")
+    lines = "".join(f"9: eth0    inet {one} scope global eth0\n" for one in listed)
+    ip = f'ip() {{ [ "$1" = -o ] && printf "{lines}" || echo "$@"; }}\n'
+    script = mesh.render_network([mesh.VirtualService(APP, "10.0.1.2", ["10.0.1.5"])])
+    addresses = script.partition("echo 1 >/proc")[0]
+
+    changes = subprocess.check_output(["sh", "-ec", ip + addresses], text=True)
+
+    assert changes.splitlines() == [
+        "address replace 10.0.1.2/32 dev eth0",
+        "address delete 10.0.1.5/32 dev eth0",
     ]
 
 

@@ -96,6 +96,12 @@ def render_network(services: Sequence[VirtualService]) -> str:
     addresses = "".join(
         f"ip address replace {service.address}/32 dev eth0\n" for service in services
     )
+    # A task may get the address of a deleted service.
+    kept = "".join(f"{service.address}/32) ;; " for service in services)
+    addresses += (
+        "ip -o -4 address show dev eth0 | while read -r _ _ _ address _; do\n"
+        f"case $address in {kept}*/32) ip address delete $address dev eth0 ;; esac; done\n"
+    )
     lines: list[str] = []
     for service in services:
         lines += _balance(f"-d {service.address}", service.tasks, "")
