@@ -172,7 +172,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
     source = source or SwarmClientSource()
     connections = Connections(source)
     azure = resource_manager.ResourceManager()
-    precaution = snapshots.Precaution(azure)
+    precaution = snapshots.Precaution(azure, is_strict=True)
     services = service.Service(source, precaution)
     find_kept_image = functools.partial(interruptions.find_kept_image, source)
     find_hostname = functools.partial(hostnames.find_hostname, source)

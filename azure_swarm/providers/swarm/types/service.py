@@ -45,6 +45,7 @@ from azure_swarm.providers.swarm.types import objects
 from azure_swarm.providers.swarm.volumes import (
     data_loss,
     database_files,
+    migration_guard,
     service_data,
     snapshots,
 )
@@ -516,6 +517,9 @@ class Service(kit.ResourceType):
                 await stack.enter_async_context(
                     self._precaution.cover(context, disk_id)
                 )
+                if starts_tasks and self._precaution.is_strict:
+                    error = self._precaution.errors.get(disk_id, "")
+                    await migration_guard.require_snapshot(client, spec, live, error)
             seconds = inputs["timeoutSeconds"] + rollout_status.get_step_seconds(spec)
             await self._pulls.finish(
                 context, plan, attempts, context.timeout or seconds

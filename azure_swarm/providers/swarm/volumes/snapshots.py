@@ -181,7 +181,13 @@ def _make_path(group_id: str) -> str:
 class Precaution:
     """Takes one safety snapshot of a data disk per run, before tasks stop or start."""
 
-    def __init__(self, azure: resource_manager.ResourceManager) -> None:
+    def __init__(
+        self, azure: resource_manager.ResourceManager, *, is_strict: bool = False
+    ) -> None:
+        self.is_strict = is_strict
+        """Whether a migration needs the snapshot. It never does in a rollback or a failover."""
+        self.errors: dict[str, str] = {}
+        """Why there is no snapshot, by the disk's ID."""
         self._azure = azure
         self._lock = asyncio.Lock()
         self._tried: set[str] = set()
@@ -196,7 +202,8 @@ class Precaution:
         """Take a safety snapshot, unless this run has already tried.
 
         Old snapshots are deleted while the `with` block runs, so that it need not wait for Azure.
-        A failure causes only a warning, because the update may be a fix for production.
+        A failure causes only a warning and an entry in `errors`, because the update may be a fix
+        for production.
         """
         snapshot = await self._take_once(context, disk_id)
         if snapshot is None:
@@ -223,9 +230,8 @@ class Precaution:
                     self._azure, disk_id, get_group(disk_id), _BEFORE_UP
                 )
             except kit.ResourceError as error:
-                context.warn(
-                    f"The update continues without a snapshot of the volumes. {error}"
-                )
+                self.errors[disk_id] = str(error)
+                context.warn(f"No snapshot of the volumes could be taken. {error}")
                 return None
         context.info(
             f"Snapshot {snapshot.name} contains the volumes as they were before this update."

@@ -396,8 +396,7 @@ def test_an_update_goes_on_if_azure_refuses_the_snapshot(world, store, monkeypat
     world.bring("worker-1")
 
     assert world.provider.warnings == [
-        "The update continues without a snapshot of the volumes. "
-        "Azure Resource Manager: No right."
+        "No snapshot of the volumes could be taken. Azure Resource Manager: No right."
     ]
     assert world.list_running() == ["store@worker-1"]
 
