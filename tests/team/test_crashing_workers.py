@@ -255,7 +255,7 @@ def test_a_rollback_is_not_advised_after_the_first_release(fast_lab):
 
 
 @pytest.mark.long
-def test_an_untouched_service_and_a_fixed_service_fail_no_update(fast_lab):
+def test_an_untouched_service_fails_each_update_until_it_is_fixed(fast_lab):
     services = {
         "web": _SLOW,
         "worker": {**worker(_CRASHES, deploy=FAST), "build": "api"},
@@ -264,12 +264,13 @@ def test_an_untouched_service_and_a_fixed_service_fail_no_update(fast_lab):
     ada.commit()
     assert ada.run("up --yes").code == 1
 
-    untouched = ada.release("v2")
+    ada.code("v2")
+    untouched = ada.run("up --yes")
     change(ada, web=_SLOW, worker=worker(deploy=FAST))
     fixed = ada.must("up --yes")
 
     assert "Not healthy: task notes_worker.1 keeps restarting" in untouched.text
-    assert "is failing" not in untouched.text
+    assert untouched.code == 1
     assert fixed.last.startswith("Healthy.")
 
 
@@ -295,3 +296,25 @@ def test_a_late_crash_fails_a_promotion(fast_lab):
     assert _FAILING in promoted.text
     assert f"{_ROLLBACK} -s prod" in promoted.last
     assert read_script(fast_lab, "prod") == "work"
+
+
+def test_a_repeated_update_fails_while_a_service_is_failing(fast_lab):
+    slow = {"build": "web", "deploy": {"update_config": {"monitor": "90s"}}}
+    ada = fast_lab.start({"web": slow, "worker": worker(deploy=FAST)})
+    ada.write(
+        "blog/compose.yaml", "services: {web: {image: 'nginx:1', ports: ['80:80']}}"
+    )
+    ada.set("dev", applications=["notes=../compose.yaml", "blog=../blog/compose.yaml"])
+    ada.release("v1")
+    ada.code("v2")
+    change(ada, web=slow, worker=worker(_CRASHES, deploy=FAST))
+
+    first = ada.run("up --yes")
+    second = ada.run("up --yes")
+    other = ada.run("up blog --yes")
+
+    assert (first.code, second.code, other.code) == (1, 1, 0)
+    assert "service notes_worker is failing" in second.text
+    assert "To return to release" in first.text
+    assert "To return to release" not in second.text
+    assert "Not healthy" in other.text

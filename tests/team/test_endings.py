@@ -1,5 +1,7 @@
 """Commands that change a stack show a summary, and end with the verdict."""
 
+import os
+
 import pytest
 
 from azure_swarm.operate.health import endpoints
@@ -159,3 +161,20 @@ def test_down_works_with_invalid_settings(fast_lab):
     ada.must("down --yes")
 
     assert not fast_lab.machines
+
+
+def test_a_full_disk_does_not_hide_a_release(ada, monkeypatch):
+    write = os.write
+
+    def lose_events(descriptor, data):
+        # On a full disk, Pulumi ignores the failed writes of its output.
+        is_log = os.readlink(f"/proc/self/fd/{descriptor}").endswith(".events")
+        return len(data) if is_log else write(descriptor, data)
+
+    monkeypatch.setattr(os, "write", lose_events)
+
+    text = ada.must("up --yes").text
+
+    assert ada.lab.running()["web"] == "v2"
+    assert "Nothing changed" not in text
+    assert "log is incomplete. The disk may be full." in text

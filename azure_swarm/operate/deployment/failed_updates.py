@@ -20,6 +20,10 @@ def show(
 ) -> None:
     """End a failed update with its cause, the next command, and the stack's health."""
     run = runner.last_run
+    if report.started and not (
+        report.is_complete or report.is_interrupted or report.errors
+    ):
+        terminal.log("Pulumi's log is incomplete. This machine's disk may be full.")
     # Without errors, Pulumi has said why it did not start, as after a declined confirmation.
     if run.errors:
         terminal.log(run.describe_failure("update"))

@@ -1,9 +1,9 @@
-"""Explains the services that a successful update has changed, and whose tasks now fail."""
+"""Explains the services whose tasks fail after a successful update."""
 
 import dataclasses
 from collections.abc import Sequence
 
-from azure_swarm import operate
+from azure_swarm import operate, sites
 from azure_swarm.engine_api import ApiObject, Service, databases, rollout_status
 from azure_swarm.operate.health import failed_releases, replica_checks
 from azure_swarm.operate.health.observations import Observation
@@ -12,11 +12,12 @@ from azure_swarm.operate.stack import pulumi_cli, release_state, state
 from azure_swarm.operate.stacks import Stack
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.services import explanations
+from azure_swarm.releases import record
 
 
 @dataclasses.dataclass(frozen=True)
 class Failure:
-    """A changed service with failing tasks."""
+    """A service with failing tasks."""
 
     error: str
     advice: str
@@ -24,20 +25,29 @@ class Failure:
 
 
 def examine(
-    stack: Stack, seen: Observation, report: pulumi_cli.Report
+    stack: Stack, seen: Observation, report: pulumi_cli.Report, application: str
 ) -> list[Failure]:
-    """Describe each service of a cluster that an update has changed, if its tasks fail."""
+    """Describe each of a cluster's services whose tasks fail, if it `counts`."""
     changed = {change.urn for change in report.changes}
     entries = release_state.index_services(stack.export)
     failures = []
     for service in seen.swarm.services if seen.swarm else ():
         name = Service(service).name
-        if name not in entries or entries[name]["urn"] not in changed:
+        if name not in stack.public.swarm.services or not counts(name, application):
             continue
         if tasks := replica_checks.list_failed_tasks(seen, service):
-            advice = _suggest_rollback(stack, seen, service["Spec"])
+            is_changed = name in entries and entries[name]["urn"] in changed
+            advice = (
+                _suggest_rollback(stack, seen, service["Spec"]) if is_changed else ""
+            )
             failures.append(Failure(_describe(stack, name, tasks), advice))
     return failures
+
+
+def counts(service: str, application: str) -> bool:
+    """True if a service decides the exit code of an update, which may be of one application."""
+    deciding = (application, sites.APPLICATION)
+    return not application or record.get_application(service) in deciding
 
 
 def _describe(stack: Stack, name: str, tasks: Sequence[ApiObject]) -> str:

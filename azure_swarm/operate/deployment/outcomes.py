@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import dataclasses
+import functools
 import time
 from collections.abc import Sequence
 from typing import Any
@@ -12,6 +13,7 @@ from azure_swarm.operate import terminal
 from azure_swarm.operate.deployment import failing_services
 from azure_swarm.operate.display import runners
 from azure_swarm.operate.health import deployed, status
+from azure_swarm.operate.health.observations import Observation
 from azure_swarm.operate.hosts import data_guard
 from azure_swarm.operate.releases import records, surveys, swarm_list
 from azure_swarm.operate.stack import clusters, pulumi_cli, release_state, state
@@ -70,20 +72,22 @@ def show_success(
     print(_count_changes(report))
     terminal.show(f"Took {time.monotonic() - started:.0f} s.")
 
-    error = "\n".join(_conclude_update(stack, report))
+    error = "\n".join(_conclude_update(stack, report, request.application))
     _show_waiting_edits(stack, request)
     code = 1 if error else 0
     return Outcome(code, report.changes, released, _list_urls(stack), error)
 
 
-def _conclude_update(stack: Stack, report: pulumi_cli.Report) -> list[str]:
+def _conclude_update(
+    stack: Stack, report: pulumi_cli.Report, application: str
+) -> list[str]:
     """End an applied update with the verdict and advice, and list the reasons to exit with 1."""
     failures = []
     is_serving = True
     for cluster in stack.list_chosen():
         seen = deployed.show_cluster(cluster, _RESPONSE_SECONDS)
-        is_serving &= deployed.is_serving(seen)
-        failures += failing_services.examine(cluster, seen, report)
+        is_serving &= deployed.is_serving(_select_urls(seen, application))
+        failures += failing_services.examine(cluster, seen, report, application)
 
     errors = [failure.error for failure in failures]
     if not is_serving:
@@ -95,6 +99,18 @@ def _conclude_update(stack: Stack, report: pulumi_cli.Report) -> list[str]:
         rollback = stack.hints.make("rollback")
         terminal.say(f"'{rollback}' returns to the previous release.")
     return errors
+
+
+def _select_urls(seen: Observation, application: str) -> Observation:
+    """Return an observation without the ports and sites that do not decide the exit code."""
+    counts = functools.partial(failing_services.counts, application=application)
+    answers = {name: seen.answers[name] for name in filter(counts, seen.answers)}
+    if survey := seen.sites:
+        own = [site for site in survey.plan.sites if counts(site.service)]
+        survey = dataclasses.replace(
+            survey, plan=dataclasses.replace(survey.plan, sites=own)
+        )
+    return dataclasses.replace(seen, answers=answers, sites=survey)
 
 
 def _show_waiting_edits(stack: Stack, request: requests.Request) -> None:
@@ -127,6 +143,8 @@ def _show_spreading_hint(stack: Stack, before: Any, report: pulumi_cli.Report) -
 
 
 def _count_changes(report: pulumi_cli.Report) -> str:
+    if not report.is_complete:
+        return "The changes are unknown, because Pulumi's log is incomplete. The disk may be full."
     counts = collections.Counter(change.verb for change in report.changes)
     parts = [f"{number} {verb}" for verb, number in sorted(counts.items())]
     return f"Resources: {', '.join(parts)}." if parts else "Nothing changed."

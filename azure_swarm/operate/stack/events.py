@@ -100,6 +100,7 @@ class Milestone(enum.Enum):
     """An event that concerns the whole run."""
 
     PREVIEW_ENDED = enum.auto()
+    ENDED = enum.auto()
     INTERRUPTED = enum.auto()
 
 
@@ -153,6 +154,8 @@ def parse(line: bytes) -> Event | None:
             return _read_violation(violation)
         case {"summaryEvent": {"isPreview": True}}:
             return Milestone.PREVIEW_ENDED
+        case {"summaryEvent": _}:
+            return Milestone.ENDED
         case {"stdoutEvent": {"message": message}} if _SIGNAL.search(message):
             return Milestone.INTERRUPTED
         case {"stdoutEvent": {"message": message}}:

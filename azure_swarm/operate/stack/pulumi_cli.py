@@ -83,6 +83,8 @@ class Report:
     started: int = 0
     ended: int = 0
     is_interrupted: bool = False
+    is_complete: bool = True
+    """False if the log does not have the end of the run, so that `changes` may be missing some."""
 
 
 class Cli:
@@ -359,7 +361,10 @@ def read_report(path: pathlib.Path, code: int = 0) -> Report:
     steps = tuple(running.values())
     errors = _list_errors(received)
     is_interrupted = events.Milestone.INTERRUPTED in received
-    return Report(code, errors, changes, steps, started, ended, is_interrupted)
+    is_complete = events.Milestone.ENDED in received
+    return Report(
+        code, errors, changes, steps, started, ended, is_interrupted, is_complete
+    )
 
 
 def _list_errors(received: Sequence[events.Event]) -> list[Error]:
