@@ -9,7 +9,7 @@ from typing import Annotated, Any, NotRequired
 
 import pulumi
 
-from azure_swarm import compose, failures, sites, transformations
+from azure_swarm import failures, sites, transformations
 from azure_swarm.arm import images
 from azure_swarm.boot import automation
 from azure_swarm.components import (
@@ -34,6 +34,7 @@ from azure_swarm.components.swarm import (
     compose_stack,
     disk_guard,
     password_check,
+    port_plans,
     swarm_cluster,
     volume_disk,
 )
@@ -41,10 +42,11 @@ from azure_swarm.components.swarm.loading import loader
 from azure_swarm.components.swarm.ports import port_lists
 from azure_swarm.components.swarm.releases import (
     deployed_versions,
+    other_applications,
     promoted_images,
+    shared_settings,
     update_start,
 )
-from azure_swarm.components.swarm.scopes import full, requirements, single
 from azure_swarm.components.swarm.services import schedules
 from azure_swarm.components.swarm.sites import built_in, prerequisites, route_changes
 from azure_swarm.components.swarm.volumes import disk_volumes, failover, image_volumes
@@ -190,6 +192,8 @@ class ClusterArgs(ClusterInputs, compose_stack.ImageInputs):
 
     Turn it off if the program declares its own `StackLock`.
     """
+    extras: NotRequired[inputs.Internal[Mapping[str, Any]]]
+    """Further settings that applications share, whose change `up APPLICATION` must refuse."""
 
 
 class Cluster(pulumi.ComponentResource):
@@ -199,8 +203,7 @@ class Cluster(pulumi.ComponentResource):
     `manager-0` and so on. The components are not children of `Cluster`, so they keep their URNs
     if a program later declares them directly. `depends_on=[cluster]` waits for all of them.
 
-    During `up APPLICATION`, only that application's files are read. The other applications
-    and the open ports come from the previous state, and `sites` is None.
+    During `up APPLICATION`, the other applications come from the previous state.
     """
 
     network: networks.ClusterNetwork
@@ -274,9 +277,8 @@ class Cluster(pulumi.ComponentResource):
             args.get("allow_data_loss", ()),
         )
         _ = self._host_options.cloud_config  # Reads and checks the user's file.
-        self._update = requirements.upgrade_baseline(self._begin_update(), args)
-        self._scope = _choose_scope(self._prefix, args, self._update)
-        self._has_same_hosts = requirements.has_same_hosts(self._update, args)
+        self._update = self._begin_update()
+        self._has_same_hosts = shared_settings.has_same_hosts(self._update.record, args)
         self._applications = self._read_applications()
         self._plan = list(self._applications.plan)
         models = {
@@ -284,7 +286,14 @@ class Cluster(pulumi.ComponentResource):
         }
         order = compose_stack.order_stacks(models)
         self._automation = self._plan_automation()
-        self._forwarding, self._readiness = self._scope.plan_ports(self._applications)
+        self._forwarding, self._readiness = port_plans.make(
+            f"{self._prefix}edge-lb",
+            self._applications,
+            self._public_ports,
+            self._site_options,
+            self._network_options,
+            self._update,
+        )
 
         parent = opts.parent if opts else None
         failures.prevent_later_deletes(parent)
@@ -301,21 +310,20 @@ class Cluster(pulumi.ComponentResource):
         self.hosts = self._create_hosts()
         self.registry = self._create_registry()
         self.swarm = self._create_swarm()
+        self.swarm.declared.resources = declared
         self.disk = self._create_disk()
         self.sites = self._create_sites()
         self._passwords = password_check.PasswordCheck(self.swarm)
         self.applications = self._create_applications(order)
         if self.sites is not None:
             self.applications[sites.APPLICATION] = self._create_proxies(self.sites)
-        for application in self._scope.list_skipped():
-            self.applications[application] = self._create_skipped(application)
-        new_paths = self._add_ready_paths()
+        self._add_ready_paths()
 
         capacity.warn_of_refusals(self.network.place, declared)
-        baseline = self._scope.make_baseline(self._applications, self._forwarding)
+        hashes = shared_settings.make_hashes(args)
         parts = disk_guard.omit_guards(declared)
-        self.swarm.record.expect(baseline, parts, self._applications.sources)
-        self._create_lock(parts, order, new_paths)
+        self.swarm.record.expect(hashes, parts, self._applications.sources)
+        self._create_lock(parts)
         # Pulumi replaces a dependency on a component with dependencies on these resources.
         self._childResources.update(parts)
         self.register_outputs(
@@ -388,18 +396,12 @@ class Cluster(pulumi.ComponentResource):
                 path = image.apply(lambda reference: reference.partition("/")[2])
                 images[service] = pulumi.Output.concat(server, "/", path)
 
-        served = self.sites.served if self.sites else []
-        described = {
-            "ingress": self.urls,
-            "sites": served,
-            "stacks": stacks,
-            "images": images,
-        }
-
         pulumi.export("nodes", members)
         pulumi.export("registry", self.registry.server)
-        for key, value in self._scope.complete_outputs(described).items():
-            pulumi.export(key, value)
+        pulumi.export("ingress", self.urls)
+        pulumi.export("sites", self.sites.served if self.sites else [])
+        pulumi.export("stacks", stacks)
+        pulumi.export("images", images)
         pulumi.export("registryLogin", pulumi.Output.secret(login))
         pulumi.export("operatorKey", pulumi.Output.secret(access.operator_private_key))
         pulumi.export("unlockKey", pulumi.Output.secret(self.swarm.swarm.unlock_key))
@@ -430,13 +432,22 @@ class Cluster(pulumi.ComponentResource):
             self._args.get("images_from"),
             self._args.get("image_digests", {}),
         )
+        if update.request.application:
+            other_applications.require_listed(
+                update, self._args.get("applications", {})
+            )
+            if change := shared_settings.describe_change(update.record, self._args):
+                other_applications.refuse(change)
+        if self._site_options.sites:
+            included = [*update.included, sites.APPLICATION]
+            update = dataclasses.replace(update, included=included)
         return deployed_versions.mark_mixed_files(update, self._prefix)
 
     def _read_applications(self) -> _Applications:
         """Read the compose files, and refuse services that the planned hosts cannot run."""
         args = self._args
         parsed = applications.read(
-            self._scope.paths,
+            args.get("applications", {}),
             self._plan,
             self._host_options,
             self._update,
@@ -448,7 +459,7 @@ class Cluster(pulumi.ComponentResource):
                 replicas=args.get("replicas", {}),
             ),
             site_options=self._site_options,
-            disk_name=self._disk_name,
+            prefix=self._prefix,
             registries=image_volumes.Access(
                 args.get("registry_accounts", {}),
                 args.get("registry_authorities", {}),
@@ -456,8 +467,13 @@ class Cluster(pulumi.ComponentResource):
                 pull=self._update.request.pull,
             ),
         )
+        models = parsed.models
+        own = {name: models[name] for name in models if not self._update.skips(name)}
         if args.get("require_digests"):
-            applications.refuse_tags(parsed.models)
+            applications.refuse_tags(own)
+        if not self._update.request.application:
+            digests = args.get("image_digests", {})
+            applications.refuse_unknown_digests(models, digests, self._prefix)
         parsed.check_fit(self._network_options)
         return parsed
 
@@ -583,7 +599,9 @@ class Cluster(pulumi.ComponentResource):
                 args["availability_set"] = sets[host.role]
             name = host.name.removeprefix(self._prefix)
             hosts[name] = container_host.ContainerHost(host.name, args, self._opts)
-        self._scope.check_hosts([host.host_name for host in hosts.values()])
+            is_new = not last_update.has_machine(hosts[name].host_name)
+            if is_new and self._update.request.application:
+                other_applications.refuse(f"host '{name}' would get a new VM")
         return hosts
 
     def _create_registry(self) -> container_image.Registry:
@@ -671,7 +689,7 @@ class Cluster(pulumi.ComponentResource):
         name = f"{self._prefix}sites"
         if routes := self._applications.routes:
             self._applications.keep_reachable(route_changes.list_leaving(name, routes))
-        if routes is None or self.ingress is None or not self._scope.changes_routes:
+        if routes is None or self.ingress is None:
             return None
         args: prerequisites.SitesArgs = {
             "cluster": self.swarm,
@@ -702,56 +720,36 @@ class Cluster(pulumi.ComponentResource):
                 "registry": self.registry,
                 "external_from": [stacks[other] for other in used],
                 "networks": self.sites.networks if self.sites else {},
-                "after": self._scope.list_before_services(self.disk),
                 "image_digests": digests,
                 "passwords": self._passwords,
             }
             if source is not None:
                 args["images_from"] = source
             stacks[application] = compose_stack.ComposeStack(name, args, self._opts)
+        for application in filter(self._update.skips, self._applications.models):
+            args = {
+                "cluster": self.swarm,
+                "model": self._applications.models[application],
+            }
+            name = f"{self._prefix}{application}"
+            stacks[application] = compose_stack.ComposeStack(name, args, self._opts)
         return stacks
 
-    def _create_skipped(self, application: str) -> compose_stack.ComposeStack:
-        """Declare an empty component for an application whose files are not read."""
-        model = compose.StackSpec({}, {}, {}, {}, {}, {}, {}, [], [], name=application)
-        args: compose_stack.ComposeStackArgs = {"cluster": self.swarm, "model": model}
-        return compose_stack.ComposeStack(self._prefix + application, args, self._opts)
-
-    def _add_ready_paths(self) -> list[pulumi.Resource]:
+    def _add_ready_paths(self) -> None:
         """Give the hosts each new readiness path once its service has been deployed."""
-        written: list[pulumi.Resource] = []
         for paths in self._readiness.new:
-            service = self.applications[paths.application].services[paths.service]
-            by_host = self.swarm.write_readiness(paths.name, paths.text, [service])
-            written += by_host.values()
-        return written
+            if service := self.applications[paths.application].services.get(
+                paths.service
+            ):
+                self.swarm.write_readiness(paths.name, paths.text, [service])
 
-    def _create_lock(
-        self,
-        declared: Sequence[pulumi.Resource],
-        order: Mapping[str, Sequence[str]],
-        new_paths: Sequence[pulumi.Resource],
-    ) -> None:
-        """Declare the cluster's lock, which also preserves the services that an update skips.
-
-        With `--target`, Pulumi tries to delete an undeclared service that depends on a target,
-        unless a declared resource depended on that service in the previous state. The same
-        applies to the readiness paths in `new_paths`.
-        """
-        dependents = list(new_paths)
-        for name, stack in self.applications.items():
-            if name not in order or order[name]:
-                dependents += stack.services.values()
-        after = self._scope.list_before_lock(self.swarm, declared, dependents)
-        cluster_lock = lock.StackLock(
+    def _create_lock(self, declared: Sequence[pulumi.Resource]) -> None:
+        lock.StackLock(
             f"{self._prefix}cluster-lock",
             self.swarm.record.as_dependency.apply(lambda entry: [*declared, entry]),
-            pulumi.ResourceOptions.merge(
-                self._opts, pulumi.ResourceOptions(depends_on=after)
-            ),
+            self._opts,
             protect=self._protect and self._args.get("stack_lock", True),
         )
-        self._scope.finish(cluster_lock)
 
     def _create_proxies(self, parts: prerequisites.Sites) -> compose_stack.ComposeStack:
         """Create the `sites` application, which runs the reverse proxies.
@@ -777,10 +775,3 @@ class Cluster(pulumi.ComponentResource):
         }
         name = f"{self._prefix}{sites.APPLICATION}"
         return compose_stack.ComposeStack(name, args, self._opts)
-
-
-def _choose_scope(
-    prefix: str, args: ClusterArgs, update: updates.Update
-) -> full.FullUpdate:
-    scope = single.ApplicationUpdate if update.request.application else full.FullUpdate
-    return scope(prefix, args, update)

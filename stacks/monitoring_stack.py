@@ -40,7 +40,9 @@ def create(settings: Settings, deployed: cluster.Cluster) -> compose_stack.Compo
 
 def _explain_new_rules(deployed: cluster.Cluster) -> None:
     """Warn if the running Prometheus restarts for the rules for requests."""
-    if not last_update.list_specs(_PROMETHEUS):
+    if deployed.swarm.update.skips(MONITORING) or not last_update.list_specs(
+        _PROMETHEUS
+    ):
         return
     config = last_update.find(sdk.Config.token, f"{MONITORING}_alerts")
     groups = yaml.safe_load(base64.b64decode(config.get("data", ""))) or {"groups": []}

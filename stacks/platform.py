@@ -109,6 +109,9 @@ def make_arguments(settings: Settings) -> cluster.ClusterArgs:
     args = cluster_settings.make_arguments(settings, "registry")
     # `deploy` declares a single `StackLock` for the whole stack.
     args["stack_lock"] = False
+    groups = ("backups", "vault", "budget", "logs", "outages")
+    shared = {group: getattr(settings, group) for group in groups}
+    args["extras"] = shared | {"lock": settings.stack.lock}
     if settings.stack.images_from:
         args["images_from"] = outputs.read_images(settings.stack.images_from)
     return args

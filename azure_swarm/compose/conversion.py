@@ -78,8 +78,6 @@ class ImageVolumes:
     """The paths of each pulled image and base image that has been read."""
     unchecked: list[str] = dataclasses.field(default_factory=list)
     """The services whose images could not be read, and so may have more paths."""
-    workdirs: dict[str, str] = dataclasses.field(default_factory=dict)
-    """The working directory of each pulled image or base image, if it is known."""
     health_checks: dict[str, dict[str, int]] = dataclasses.field(default_factory=dict)
     """The timings of the `HEALTHCHECK` of each such image, in nanoseconds by Docker's field."""
     named: list[tuple[str, str]] = dataclasses.field(default_factory=list)

@@ -20,7 +20,6 @@ _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?-([^}$]*))?\})")
 _FLAGS = re.compile(r"^(--\S+\s+)+")
 # The keyword, the flags, and the paths, which may continue on further lines.
 _COPY = re.compile(r"(?im)^(COPY|ADD)[ \t]+((?:--\S+[ \t]+)*)((?:.*\\\n)*.+)")
-_FOLDER_COMMAND = re.compile(r"\s*(mkdir|install .*-d|chown|chmod|touch) ")
 _HEREDOC = re.compile(r"""\s<<-?["']?([A-Za-z_]\w*)""")
 _HEALTH_TIMINGS = {
     "--interval": "Interval",
@@ -37,18 +36,6 @@ class Copy(NamedTuple):
     target: pathlib.PurePosixPath
 
 
-class Artifact(NamedTuple):
-    """A path that a `COPY --from` takes from another stage."""
-
-    target: pathlib.PurePosixPath
-    originals: set[pathlib.PurePosixPath]
-    """Where its files are in the build context, unless that stage has built them."""
-    inputs: set[pathlib.PurePosixPath]
-    """The paths of the build context that the stage may have compiled."""
-    is_bare_folder: bool
-    """Whether the stage's commands name it only to create it and to set its permissions."""
-
-
 @dataclasses.dataclass
 class Stage:
     """A build stage, including everything that it inherits from earlier stages."""
@@ -63,15 +50,12 @@ class Stage:
     """The arguments of the Dockerfile's `HEALTHCHECK`. That of the base image is unknown."""
     launchers: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The arguments of the last `ENTRYPOINT` and of the last `CMD`, by keyword."""
-    commands: tuple[str, ...] = ()
-    """The shell commands of the `RUN` instructions."""
     user: str = ""
     """The last `USER`, or empty if the base image decides."""
     workdir: str = "."
     """The working directory. It is relative while it depends on the base image."""
     copies: tuple[Copy, ...] = ()
     """The paths of the build context that reach this stage, also through other stages."""
-    artifacts: tuple[Artifact, ...] = ()
 
     @property
     def command(self) -> str:
@@ -225,9 +209,6 @@ def _find_stage(text: str, build: conversion.Build) -> Stage:
             stage.health_check = "" if arguments.upper() == "NONE" else arguments
         elif keyword in ("ENTRYPOINT", "CMD"):
             stage.launchers = {**stage.launchers, keyword: arguments}
-        elif keyword == "RUN":
-            script = expand(_FLAGS.sub("", arguments), stage.variables)
-            stage.commands += tuple(re.split("[;&|]+", script))
         elif keyword == "USER":
             stage.user = expand(arguments, stage.variables)
         elif keyword == "WORKDIR":
@@ -263,32 +244,10 @@ def _add_copy(
             name = source.name if is_file and destination.endswith(("/", ".")) else ""
             stage.copies += (Copy(source, target / name),)
         elif other := stages.get(origin[1].lower()):
-            copies = tuple(follow(other.copies, "/" / source, target))
-            originals = {copy.source for copy in copies}
-            is_bare = _is_bare_folder(other, source.name)
-            artifact = Artifact(target, originals, _list_inputs(other), is_bare)
-            stage.copies += copies
-            stage.artifacts += (artifact,)
+            stage.copies += tuple(_follow(other.copies, "/" / source, target))
 
 
-def _list_inputs(stage: Stage) -> set[pathlib.PurePosixPath]:
-    """List the paths of the build context that a stage may have compiled."""
-    inputs = {copy.source for copy in stage.copies}
-    inputs.update(*(artifact.inputs for artifact in stage.artifacts))
-    # A stage without copies can read the whole context with `RUN --mount`.
-    return inputs or {_normalize(".")}
-
-
-def _is_bare_folder(stage: Stage, name: str) -> bool:
-    word = re.compile(rf"\b{re.escape(name)}\b")
-    matches = [
-        _FOLDER_COMMAND.match(one) for one in filter(word.search, stage.commands)
-    ]
-    programs = {match[1].split()[0] for match in matches if match}
-    return all(matches) and bool(programs & {"mkdir", "install"})
-
-
-def follow(
+def _follow(
     copies: tuple[Copy, ...],
     source: pathlib.PurePosixPath,
     target: pathlib.PurePosixPath,

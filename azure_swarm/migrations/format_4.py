@@ -47,9 +47,8 @@ def upgrade_record(outputs: Mapping[str, Any]) -> Mapping[str, Any]:
     """Return the decrypted outputs of a release record with the fields that today's format has."""
     if outputs.get("format") != 4 or "data" not in outputs:
         return outputs
-    data = {"attempted": {}, "baseline": None, "files": {}} | json.loads(
-        outputs["data"]
-    )
+    data = {"attempted": {}, "files": {}} | json.loads(outputs["data"])
+    data["settings"] = (data.get("baseline") or {}).get("settings", {})
     # 0.3.0 does not record which of the failed services had newer code.
     data.setdefault("tried_newer", data.get("failed", []))
     return {**outputs, "data": json.dumps(data)}
@@ -93,7 +92,7 @@ def probes_path(probed: Collection[str], ports: Sequence[int], path: str) -> boo
 
 
 def has_setting(hashed: str | None, value: Any) -> bool:
-    """True if a baseline's hash of an argument of `Cluster` is this format's hash of a value."""
+    """True if a record's hash of an argument of `Cluster` is this format's hash of a value."""
     text = json.dumps(value, sort_keys=True, default=_list_options)
     return hashed == versions.make_hash(text)
 

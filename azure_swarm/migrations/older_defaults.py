@@ -10,7 +10,7 @@ from typing import Any
 
 from azure_swarm.engine_api import Service, one_off_jobs
 from azure_swarm.migrations import format_4
-from azure_swarm.releases import storage, versions
+from azure_swarm.releases import storage
 lazy from azure_swarm import compose
 lazy from azure_swarm.compose import data_folders
 
@@ -21,7 +21,6 @@ Resources = Mapping[str, Mapping[str, Any]]
 """The `type` and the `outputs` of each resource of a stack, by URN."""
 
 _COMPOSE_SERVICE = "azure-swarm:components:ComposeStack$swarm:index:Service::"
-_IN_BASELINE = "defaults version"
 
 
 def may_be_deployed(resources: Resources) -> bool:
@@ -89,16 +88,3 @@ def find_reusable(
     built_for = (build.get("build") or {}).get("platform") or platform
     is_same = digest and running.endswith(f"@{digest}") and built_for == platform
     return running if is_same else ""
-
-
-def upgrade_settings(hashes: Mapping[str, str], deployed_with: str) -> dict[str, str]:
-    """Return a baseline's settings, which have an entry for the defaults only if they are older.
-
-    That entry differs from every program, so `up APPLICATION` waits for a full update.
-    """
-    upgraded = dict(hashes)
-    if upgraded.get(_IN_BASELINE) == versions.make_hash(str(CURRENT)):
-        del upgraded[_IN_BASELINE]
-    elif format_4.is_before_0_6(deployed_with):
-        upgraded[_IN_BASELINE] = "older"
-    return upgraded

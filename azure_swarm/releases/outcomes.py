@@ -47,7 +47,7 @@ class Outcome:
 
     def is_untouched(self, name: str) -> bool:
         """True if a service belongs to an application that `up APPLICATION` leaves alone."""
-        return self.update.request.application not in ("", record.get_application(name))
+        return self.update.skips(record.get_application(name))
 
     def list_unreleased(self) -> list[str]:
         """List the services that have kept an image which no release has."""

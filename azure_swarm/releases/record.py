@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from azure_swarm import hints
 from azure_swarm.engine_api import Service, automation, comparison, one_off_jobs
-from azure_swarm.releases import baselines, deployed_files, origins, versions
+from azure_swarm.releases import deployed_files, origins, versions
 
 Services = Mapping[str, versions.Version]
 """Versions by service, such as `shop_web`."""
@@ -214,7 +214,8 @@ class Record:
     """The services that the program records itself. The commands record all others."""
     checkouts: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     """For each application, the project's commit and its own commit when it was last deployed."""
-    baseline: baselines.Baseline | None = None
+    settings: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """A hash of each setting that the applications of a `Cluster` share."""
     released_alone: str = ""
     """The application, if `up APPLICATION` made the newest release and no update failed since."""
     files: dict[str, deployed_files.DeployedFiles] = dataclasses.field(

@@ -35,6 +35,10 @@ class Request:
     """The decrypted outputs that give `promotion` access to the other registry."""
     application: str = ""
     """The only application to deploy; empty to deploy the whole stack."""
+    excluded_hash: str = ""
+    """The `exclusions.make_hash` of the state from which the command has limited the update."""
+    needed_services: Sequence[str] = ()
+    """The resource names of the application's services that excluded resources depend on."""
     use_checkout: bool = False
     """Deploy the checkout's files, even if the update releases no code."""
     allow_data_loss: Sequence[str] | None = None
@@ -43,11 +47,6 @@ class Request:
     def covers(self, swarm: str) -> bool:
         """True if these options apply to the `SwarmCluster` with the given name."""
         return not self.cluster or swarm in (self.cluster, f"{self.cluster}-swarm")
-
-    def skips(self, swarm: str, application: str) -> bool:
-        """True if this deployment is limited to another application, or to another cluster's."""
-        is_chosen = application == self.application and self.covers(swarm)
-        return bool(self.application) and not is_chosen
 
     def make_command(self, commands: hints.Hints) -> str:
         """Return the `up` command that makes this request, apart from a promotion."""

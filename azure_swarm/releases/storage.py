@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 import azure_swarm
-from azure_swarm.releases import baselines, deployed_files, origins, record, versions
+from azure_swarm.releases import deployed_files, origins, record, versions
 
 TYPE = "azure-swarm:components:ReleaseRecord"
 FORMAT = 5
@@ -61,7 +61,6 @@ def encode(source: record.Record, make_secret: Callable[[str], Any]) -> dict[str
         "format": FORMAT,
         "writtenBy": azure_swarm.__version__,
         "declared": list(source.declared),
-        "separable": sorted(source.baseline.requirements) if source.baseline else [],
         "data": make_secret(json.dumps(data, sort_keys=True, separators=(",", ":"))),
     }
 
@@ -111,8 +110,6 @@ def decode(outputs: Mapping[str, Any]) -> record.Record:
     data["releases"] = [make(record.Release, release) for release in data["releases"]]
     if data["promotion"]:
         data["promotion"] = make_promotion(data["promotion"])
-    if data["baseline"]:
-        data["baseline"] = make(baselines.Baseline, data["baseline"])
     for name, files in data["files"].items():
         files["origin"] = make(origins.Origin, files["origin"])
         data["files"][name] = make(deployed_files.DeployedFiles, files)

@@ -1,6 +1,7 @@
 """The release record and the request with which one update of a cluster starts."""
 
 import dataclasses
+from collections.abc import Collection
 
 from azure_swarm.engine_api import Service, one_off_jobs
 from azure_swarm.releases import requests
@@ -18,6 +19,12 @@ class Update:
     """The promotion that `up --build` ends if it succeeds. The command has marked it incomplete."""
     copies_images: bool = False
     """Whether the settings may replace a build with another stack's image."""
+    included: Collection[str] = ()
+    """The applications of this cluster that `up APPLICATION` deploys."""
+
+    def skips(self, application: str) -> bool:
+        """True if `up APPLICATION` leaves an application alone."""
+        return bool(self.request.application) and application not in self.included
 
     @property
     def keeps_images(self) -> bool:

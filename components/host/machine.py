@@ -61,8 +61,6 @@ class Machine:
     """The hashes of the user's cloud-config sections that apply only when a host is created."""
     has_same_settings: bool = False
     """Whether the settings behind this specification are those of the last full update."""
-    is_kept: bool = False
-    """Whether the only deployed VM stays in this update, although it may need a replacement."""
 
     @property
     def accelerated_networking(self) -> bool:
@@ -104,7 +102,7 @@ class Machine:
                 is_current = not self._list_machine_differences(host, is_own=True)
             else:
                 is_current = host.has_record and not self.list_differences(host)
-            if is_current or (self.is_kept and len(hosts) == 1):
+            if is_current:
                 return host.name
         taken = {*(host.name for host in hosts), *self.host_options.replace_hosts}
         return next(name for name in own if name not in taken)

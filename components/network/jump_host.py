@@ -15,7 +15,6 @@ from azure_swarm.components.azure import resources
 from azure_swarm.components.host import machine
 from azure_swarm.components.network import public_address
 from azure_swarm.migrations import format_2
-from azure_swarm.releases import requests
 
 _DISK_GIB = 30
 
@@ -67,13 +66,11 @@ class JumpHost(pulumi.ComponentResource):
             disk_gib=_DISK_GIB,
             host_options=host_options,
             user_data=boot.jump_host_facts(ssh.ADMIN_USER, software),
-            # `up APPLICATION` creates no host, and needs this one to reach the swarm.
-            is_kept=bool(requests.read().application),
         )
         # A sealed jump host cannot update its SSH keys in place. Keep it until they must change.
         sealed_facts = format_2.seal_jump_host(spec.user_data, ssh.ADMIN_USER)
         sealed = dataclasses.replace(spec, user_data=sealed_facts)
-        if not spec.is_kept and last_update.has_machine(sealed.make_host_name(place)):
+        if last_update.has_machine(sealed.make_host_name(place)):
             if place.operators is None and not last_update.is_rotating_keys():
                 spec = sealed
             else:

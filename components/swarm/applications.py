@@ -20,7 +20,9 @@ from azure_swarm.components.swarm.loading import (
     application_files,
     loader,
     moved_settings,
+    other_routes,
 )
+from azure_swarm.components.swarm.releases import other_applications
 from azure_swarm.components.swarm.services import schedules
 from azure_swarm.components.swarm.sites import built_in
 from azure_swarm.components.swarm.variables import (
@@ -84,11 +86,13 @@ def read(
     settings: loader.Settings,
     *,
     site_options: built_in.SiteOptions,
-    disk_name: str = "volumes",
+    prefix: str = "",
     registries: image_volumes.Access | None = None,
 ) -> Applications:
-    """Read each application's compose file and convert it to specs for the planned hosts."""
-    is_alone = bool(update.request.application)
+    """Read each application's compose file and convert it to specs for the planned hosts.
+
+    `prefix` begins the names of the cluster's resources.
+    """
     listed = {
         name: [path] if isinstance(path, str) else path for name, path in paths.items()
     }
@@ -98,6 +102,10 @@ def read(
         for name, own in chosen.items()
     }
 
+    skipped = sorted(filter(update.skips, {*listed, *update.record.files}))
+    kept = {name: other_applications.read_model(prefix, name) for name in skipped}
+    kept = {name: model for name, model in kept.items() if model.services}
+
     variables = stack_variables.complete(settings.variables)
     engine = images.find_engine(hosts.host_image, hosts.docker_version)
 
@@ -106,9 +114,15 @@ def read(
         loaded = loader.Loader(files, given)
         projects = loaded.projects
         variable_upgrade.refuse_changes(projects, variables, update)
-        routes = _make_routes(projects, site_options, is_alone=is_alone)
+        routes = None
+        if site_options.sites:
+            others = other_routes.load(prefix, kept, update, given)
+            routes = built_in.make_routes([*projects, *others], site_options)
+            other_routes.refuse_changes(prefix, kept, routes)
+        elif not kept:
+            sites.warn_of_missing_proxy(projects)
         applications = _convert(
-            projects, plan, hosts, routes, site_options, disk_name, registries
+            projects, kept, plan, hosts, routes, site_options, prefix, registries
         )
         own = {name: applications.models[name] for name in chosen}
         workloads.apply_defaults(
@@ -126,7 +140,7 @@ def read(
                 update.record.files[guard.application].variables
             )
         # The applications that were not read may use the other settings.
-        if not is_alone:
+        if not update.request.application:
             loaded.report_unused(
                 update.record.services, is_complete=listed.keys() <= chosen.keys()
             )
@@ -142,11 +156,12 @@ def read(
 
 def _convert(
     projects: list[compose.Project],
+    kept: Mapping[str, compose.StackSpec],
     plan: Sequence[plans.HostPlan],
     hosts: options.HostOptions,
     routes: sites.Routes | None,
     site_options: built_in.SiteOptions,
-    disk_name: str,
+    prefix: str,
     registries: image_volumes.Access | None,
 ) -> Applications:
     """Convert loaded compose projects to swarm specs, and plan the proxies and the data disk."""
@@ -155,7 +170,7 @@ def _convert(
     if routes is not None:
         models[sites.APPLICATION] = built_in.read(routes, site_options).model
 
-    has_cronjob = schedules.has_cronjob(projects)
+    has_cronjob = schedules.has_cronjob(projects, kept)
     for project in projects:
         project.has_cronjob = has_cronjob
         models[project.stack] = compose_stack.convert_project(
@@ -167,32 +182,12 @@ def _convert(
         schedules.refuse_on_flatcar(models)
     if routes is not None:
         join_proxies(models, routes)
-    plan, on_disk = volume_disk.plan_disk(disk_name, models, plan)
+    models |= kept
+    fixed = {spec["Name"] for spec in schedules.list_specs(kept)}
+    plan, on_disk = volume_disk.plan_disk(f"{prefix}volumes", models, plan, fixed)
     ports = list_published_ports(models)
     missing_disk = "" if disk_volumes.find_host(plan) else _LABEL_ONE_HOST
     return Applications(models, plan, on_disk, ports, routes, missing_disk)
-
-
-def _make_routes(
-    projects: list[compose.Project],
-    site_options: built_in.SiteOptions,
-    *,
-    is_alone: bool,
-) -> sites.Routes | None:
-    """Return the routes of the projects' labels, or None without the option `sites`."""
-    if not site_options.sites:
-        if not is_alone:
-            sites.warn_of_missing_proxy(projects)
-        return None
-    try:
-        return built_in.make_routes(projects, site_options)
-    except inputs.ComponentError as error:
-        if not is_alone:
-            raise
-        raise inputs.ComponentError(
-            f"{error} Only this application's labels were read. If they refer to another "
-            f"application, deploy all of them with '{stack_hints.make().make('up')}'."
-        ) from error
 
 
 def refuse_tags(models: Mapping[str, compose.StackSpec]) -> None:

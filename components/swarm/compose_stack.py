@@ -19,12 +19,18 @@ from azure_swarm.components import (
     upgrade_consent,
     validators,
 )
+from azure_swarm.components.azure import names as azure_names
 from azure_swarm.components.host import plans
 from azure_swarm.components.registry import container_image, copied_image
-from azure_swarm.components.swarm import notices, password_check, swarm_cluster
+from azure_swarm.components.swarm import (
+    disk_guard,
+    notices,
+    password_check,
+    swarm_cluster,
+)
 from azure_swarm.components.swarm.releases import (
     declarations,
-    running_applications,
+    other_applications,
     service_images,
     service_plans,
     update_start,
@@ -48,9 +54,9 @@ from azure_swarm.components.swarm.variables import (
 )
 from azure_swarm.components.swarm.volumes import (
     disk_volumes,
-    hidden_code,
     image_volumes,
     storage,
+    unnamed_volumes,
     volume_names,
 )
 from azure_swarm.compose import data_folders, env_files, env_sources
@@ -382,7 +388,7 @@ class ComposeStack(pulumi.ComponentResource):
 
     Each object therefore has its own diff. The result depends on the previous state: a
     rolled-back service stays rolled back until its source changes. During `up` of another
-    application, it declares no objects, and `services` is empty.
+    application, its objects stay as they are, and `services` is empty.
     """
 
     services: dict[str, sdk.Service]
@@ -426,9 +432,7 @@ class ComposeStack(pulumi.ComponentResource):
         self.built_images = {}
         self.ids = {}
         self.object_names = {}
-        if self._cluster.update.request.skips(
-            self._cluster.pulumi_resource_name, model.name
-        ):
+        if self._cluster.update.skips(model.name):
             self._describe_running()
         else:
             self._deploy()
@@ -449,7 +453,7 @@ class ComposeStack(pulumi.ComponentResource):
         planned = service_plans.ServicePlans(
             self, model, cluster, self._images, dict(self._config_inputs)
         ).by_key
-        self._guard = hidden_code.Guard(self, model, cluster.update, planned, sources)
+        self._guard = unnamed_volumes.Guard(self, model, cluster.update, planned)
         self._hostnames = hostnames.Hostnames(self._name, model, cluster)
         self._passwords = self._args.get("passwords") or password_check.PasswordCheck(
             cluster
@@ -470,6 +474,10 @@ class ComposeStack(pulumi.ComponentResource):
                 self._list_logins() if model.name in cluster.applications else (),
             )
         )
+        if cluster.update.request.application:
+            names = list(self.services)
+            other_applications.guard(self._name, names, self.ids, self._list_skipped())
+        self._add_anchor(list(self.services.values()))
         self._register()
 
     def _report_notices(self) -> None:
@@ -486,8 +494,8 @@ class ComposeStack(pulumi.ComponentResource):
         for stack in self._args.get("external_from", ()):
             self.ids |= stack.ids
             self.object_names |= stack.object_names
-        if self._cluster.update.request.application:
-            self._use_running_objects()
+        for other in self._list_skipped():
+            self._use_running_objects(other)
         for spec in self._model.configs.values():
             self._config_inputs[f"config:{spec['Name']}"] = {
                 "name": spec["Name"],
@@ -575,33 +583,51 @@ class ComposeStack(pulumi.ComponentResource):
             {
                 "services": sorted(self.services),
                 notes.OUTPUT: notes.make_record(self),
-                hidden_code.OUTPUT: self._guard.record,
                 hostnames.OUTPUT: fixed_names,
                 image_volumes.OUTPUT: image_volumes.make_record(model),
                 missing_files.OUTPUT: env_entries,
             }
         )
 
+    def _add_anchor(self, after: Sequence[pulumi.Resource]) -> sdk.Anchor:
+        options = self._cluster.make_options(self, after)
+        args: sdk.AnchorArgs = {"application": self._model.name}
+        return sdk.Anchor(self._make_name("anchor"), args, options)
+
     def _describe_running(self) -> None:
-        """Read the images and ports of an application that this `up` skips from the Pulumi state.
+        """Declare only the anchor, and read the images and ports from the previous state.
 
-        The component's stored outputs do not change.
+        Pulumi keeps an excluded resource with its previous dependencies, which the program must not
+        declare afterwards. So the anchor comes last, and the images wait for it.
         """
-        self.ports = []
-        for key, service in running_applications.index_services(self._name).items():
-            self.images[key] = pulumi.Output.from_input(service.image)
-            for protocol, number in service.published:
-                if protocol == "tcp":
-                    self.ports.append((service.name, int(number)))
+        anchored: pulumi.Output[Any] = pulumi.Output.from_input(None)
+        if last_update.find(sdk.Anchor.token, self._make_name("anchor")):
+            earlier = disk_guard.omit_guards(self._cluster.declared.resources)
+            anchored = self._add_anchor(earlier).id
 
-    def _use_running_objects(self) -> None:
-        """Look up the services' `external` networks, configs and secrets in the previous state.
+        def delay(image: str) -> pulumi.Output[str]:
+            return anchored.apply(lambda _: image)
 
-        `up APPLICATION` skips the other applications, which would otherwise supply their IDs.
-        """
+        self.ports = list_ports(self._model)
+        stored = self._cluster.update.record
+        for key, service in other_applications.index_services(self._name).items():
+            self.images[key] = delay(service.image)
+            # Other stacks must not copy an image that a failed update has left.
+            image = stored.services.get(service.name, service).image
+            if f"/{azure_names.make_repository(self._name, key)}@" in image:
+                self.built_images[service.name] = delay(image)
+                self.built_images[self._make_name(key)] = delay(image)
+
+    def _list_skipped(self) -> list[str]:
+        """List the components of the cluster's applications that this update leaves alone."""
+        prefix = self._name.removesuffix(self._model.name)
+        names = filter(self._cluster.update.skips, self._cluster.applications)
+        return [prefix + name for name in names]
+
+    def _use_running_objects(self, component: str) -> None:
+        """Take the `external` objects that a skipped application has from the previous state."""
         external = list_external(self._model)
-        used = running_applications.list_used_objects(self._name)
-        for reference, object_id, state in used:
+        for reference, object_id, state in other_applications.list_objects(component):
             if reference not in external:
                 continue
             self.ids[reference] = pulumi.Output.from_input(object_id)

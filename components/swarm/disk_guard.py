@@ -37,7 +37,6 @@ def declare(
     name = parent.pulumi_resource_name
     mounted = disk.collect_volumes(services)
     last_name = f"{name}-last-snapshot"
-    trial_name = f"{name}-trial-snapshot"
     previous = last_update.find(sdk.SnapshotOnDelete.token, last_name)
     stored = set(previous.get("volumes", ()))
     if not previous and last_update.find_disk_gib(name):
@@ -56,17 +55,14 @@ def declare(
         "volumes": volumes,
         "expendable": volumes.apply(set(cluster.allow_data_loss).issuperset),
     }
-    # `up APPLICATION` cannot create these resources, and would take that for a failure.
-    is_full = not cluster.update.request.application
-    if is_full or previous:
-        sdk.SnapshotOnDelete(last_name, args, pulumi.ResourceOptions(parent=parent))
-    if is_full or last_update.find(sdk.SnapshotOnDelete.token, trial_name):
-        after: Any = pulumi.Output.from_input(_list_preceding(node, cluster, others))
-        opts = pulumi.ResourceOptions(parent=parent, depends_on=after, protect=protect)
-        trial = sdk.SnapshotOnDelete(trial_name, {**args, "trial": True}, opts)
-        # Otherwise the trial and a service that depends on the disk would wait for each other.
-        parent._childResources.remove(trial)
-        others.remove(trial)
+    sdk.SnapshotOnDelete(last_name, args, pulumi.ResourceOptions(parent=parent))
+    after: Any = pulumi.Output.from_input(_list_preceding(node, cluster, others))
+    opts = pulumi.ResourceOptions(parent=parent, depends_on=after, protect=protect)
+    trial_args: sdk.SnapshotOnDeleteArgs = {**args, "trial": True}
+    trial = sdk.SnapshotOnDelete(f"{name}-trial-snapshot", trial_args, opts)
+    # Otherwise the trial and a service that depends on the disk would wait for each other.
+    parent._childResources.remove(trial)
+    others.remove(trial)
 
 
 def omit_guards(resources: Sequence[pulumi.Resource]) -> list[pulumi.Resource]:
@@ -82,7 +78,5 @@ async def _list_preceding(
     # By the time the host has joined, the program has declared everything.
     await node.urn.future()
     succeeded = await failures.list_succeeded(others)
-    if cluster.update.request.application:
-        await cluster.record.stop_after_failure([])
     record = await cluster.record.as_dependency.future()
     return [*succeeded, record] if record else succeeded

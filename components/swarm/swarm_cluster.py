@@ -16,6 +16,7 @@ from azure_swarm.components.host import plans
 from azure_swarm.components.swarm import workloads
 from azure_swarm.components.swarm.releases import (
     declarations,
+    other_applications,
     release_record,
     update_start,
 )
@@ -690,6 +691,8 @@ def _find_engine(host: Host) -> int | None:
 def _begin_update(name: str, args: SwarmClusterArgs) -> updates.Update:
     upgrade_consent.require(args.get("defaults_version", 0))
     update = update_start.begin(name, requests.read())
+    if update.request.application:
+        other_applications.refuse(f"SwarmCluster '{name}' belongs to no Cluster")
     # A `ComposeStack` may yet replace a build with `images_from` or `image_digests`.
     return dataclasses.replace(update, copies_images=True)
 

@@ -1,7 +1,7 @@
 """Declares the data disk, where volumes outlive their host."""
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Annotated, Any, NotRequired, TypedDict
 
 import pulumi
@@ -38,6 +38,7 @@ def plan_disk(
     name: str,
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
+    fixed: Collection[str] = (),
 ) -> tuple[Sequence[plans.HostPlan], dict[str, list[str]]]:
     """Choose the storage host and put eligible volumes on the data disk.
 
@@ -48,10 +49,10 @@ def plan_disk(
     exists = bool(last_update.find_disk_gib(name) or _list_lost(name))
     is_chosen = any(homes.STORAGE_LABEL in host.labels for host in hosts)
     if is_chosen or (storage.has_used_hosts(models) and not exists):
-        return hosts, disk_volumes.put_on_disk(models, hosts)
+        return hosts, disk_volumes.put_on_disk(models, hosts, fixed)
 
     labelled = [disk_volumes.add_label(hosts[0], homes.STORAGE_LABEL), *hosts[1:]]
-    on_disk = disk_volumes.put_on_disk(models, labelled)
+    on_disk = disk_volumes.put_on_disk(models, labelled, fixed)
     return labelled if on_disk or exists else hosts, on_disk
 
 
@@ -281,15 +282,10 @@ class VolumeDisk(pulumi.ComponentResource):
         }
         if former_hosts:
             place_args["former_hosts"] = former_hosts
-        needed = [node, managed]
-        if cluster.update.request.application:
-            # Pulumi must see the stored dependencies of a skipped resource first. After a
-            # failover, they still include the node that the disk has left.
-            needed.append(cluster)
         on_swarm = pulumi.ResourceOptions(
             parent=self,
             provider=cluster.provider,
-            depends_on=needed,
+            depends_on=[node, managed],
             retain_on_delete=True,
         )
         self.place = sdk.AttachedDisk(f"{name}-place", place_args, on_swarm)

@@ -87,6 +87,10 @@ def collect_mounts(models: Models, update: updates.Update) -> dict[str, Any]:
     by_service = {}
     for model in models.values():
         for key, spec in model.services.items():
+            if update.skips(model.name):
+                # The previous state does not show which values are secret.
+                by_service[spec["Name"]] = pulumi.Output.secret(mounts.extract(spec))
+                continue
             partial = database_images.extract(model, key, update)
             if not last_update.list_specs(spec["Name"]):
                 # A new service may be a renamed service whose files are at these paths.

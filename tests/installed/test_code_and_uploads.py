@@ -89,7 +89,7 @@ def test_a_release_whose_code_would_be_hidden_changes_no_service(user, url):
     refused = user.start("azure-swarm", "up")
 
     assert refused.returncode != 0
-    assert "would hide the code of this release" in refused.stdout + refused.stderr
+    assert "may hide the code of this release" in refused.stdout + refused.stderr
     assert read(url) == "release-3"
 
 

@@ -39,6 +39,7 @@ _KEYS = (
     "swarm:index:SshAuthority",
     "swarm:index:HostIdentity",
     "swarm:index:RandomToken",
+    "swarm:index:Anchor",
     "swarm:index:FixedOutput",
     "swarm:index:MachineSettings",
     "swarm:index:SnapshotOnDelete",

@@ -286,7 +286,8 @@ def test_a_service_may_depend_on_the_disk_and_on_its_cluster(any_lab):
     assert len(program.machines.swarm.objects.list_specs()) == 2
 
 
-@pytest.mark.parametrize("protect", [False, pytest.param(True, marks=pytest.mark.long)])
+@pytest.mark.long
+@pytest.mark.parametrize("protect", [False, True])
 def test_one_application_is_released_beside_later_resources(lab, protect):
     code = f"""
     for name in ("east", "west"):

@@ -31,14 +31,16 @@ def test_a_kept_image_of_0_3_0_keeps_its_backend_port(lab, tmp_path):
     assert proxy.request(lab, "https://web.acme.com")[0] == "notes_web:80"
 
 
-def test_one_application_is_released_first_unless_a_setting_has_changed(lab):
+@pytest.mark.long
+def test_one_application_is_released_after_an_update_that_releases_nothing(lab):
     bob = recorded_team.restore("b4495a7/team", lab)
+    tasks = lab.tasks("notes_web", "test")
     bob.code("v5")
-    bob.set("test", unattendedUpgrades="false")
     refused = bob.run("up notes -s test --yes")
-    bob.git("restore", "deploy")
 
+    bob.must("up --keep-images -s test --yes")
+    assert lab.tasks("notes_web", "test") == tasks
     bob.must("up notes -s test --yes")
 
-    assert "host options" in refused.text
+    assert "run 'azure-swarm up --keep-images -s test" in refused.text
     assert lab.running("test")["web"] == "v5"

@@ -127,7 +127,7 @@ def test_the_preview_and_a_rollback_need_no_consent_and_give_none(lab, old, vers
     assert _observe(lab) == before
 
     ada.set("dev", defaultsVersion=3)
-    assert "defaults version" in _refuse(ada.run("up notes --yes"))
+    assert "has not updated the hosts" in _refuse(ada.run("up notes --yes"))
     ada.must("up --yes")
 
     assert lab.running()["web"] == "v1"
@@ -145,10 +145,14 @@ def test_the_preview_and_a_rollback_need_no_consent_and_give_none(lab, old, vers
 def test_a_stack_with_version_3_needs_no_setting_and_restarts_nothing(lab, old):
     services = {"web": WEB, "db": _DATABASE, "seed": _SEED}
     ada = _start(old, lab, services, 3, volumes=notes.VOLUMES)
+    ada.code("v2")
+    old.must(ada, "up notes --yes")
     before = _observe(lab)
     _remove_setting(ada)
     ada.commit()
 
+    assert "run 'azure-swarm up --keep-images" in _refuse(ada.run("up notes --yes"))
+    ada.must("up --keep-images --yes")
     ada.must("up notes --yes")
     ada.must("up --yes")
 

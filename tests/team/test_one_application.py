@@ -2,17 +2,20 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
+import types
 from unittest import mock
 
 import pytest
 
 from azure_swarm.migrations import format_4
+from azure_swarm.operate.deployment import targets
 from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.types import service
 from azure_swarm.releases import origins, record, storage, versions
-from tests import manual
+from tests import manual, variations
 from tests.team import checkouts, notes, outages
 from tests.team.lab import FAST, PAUSING, WEB
 
@@ -75,15 +78,25 @@ def read_outputs(state):
     return next(state[urn][1] for urn in state if "::pulumi:pulumi:Stack::" in urn)
 
 
-def assert_only_web_changed(before, after, stack="dev"):
+def assert_only_web_changed(before, after, stack="dev", failed=""):
     own = {"notes_web", "notes_web-build", "notes_web-push"}
-    assert list_changed(before, after) == {*own, "swarm-releases", f"notes-{stack}"}
+    # The swarm's input `mounts` has only the deployed mounts of the other applications.
+    shared = {"swarm-releases", f"notes-{stack}"}
+    changed = list_changed(before, after) - {"swarm"}
+    assert {name for name in changed if not name.startswith("sites_")} == own | shared
+    for urn in before:
+        if "Service::sites_" in urn:
+            assert after[urn][1]["spec"] == before[urn][1]["spec"]
     old = read_outputs(before)
     new = read_outputs(after)
     old_image = old["images"]["notes_web"]
     new_image = new["images"]["notes_web"]
     assert old_image != new_image
-    assert json.loads(json.dumps(old).replace(old_image, new_image)) == new
+    expected = json.loads(json.dumps(old).replace(old_image, new_image))
+    if failed:
+        # The output `stacks` now has the images that this failed release has left.
+        expected["stacks"][failed] = mock.ANY
+    assert new == expected
 
 
 @pytest.mark.long
@@ -162,8 +175,8 @@ def test_a_clone_without_the_sibling_releases_behind_the_proxy(lab, stack):
     assert notes.list_numbers(ada, stack) == ["2 runs", 1]
 
 
-@pytest.mark.long
-def test_the_failed_release_of_another_application_can_still_be_rolled_back(lab):
+def test_the_failed_release_of_another_application_can_still_be_rolled_back(any_lab):
+    lab = any_lab
     ada, blog = start(lab)
     web = {**BLOG, "configs": ["settings"], "deploy": PAUSING}
     blog.compose({"web": web}, configs=make_config("old"))
@@ -177,7 +190,7 @@ def test_the_failed_release_of_another_application_can_still_be_rolled_back(lab)
 
     ada.must("up notes --yes")
 
-    assert_only_web_changed(before, read_state(ada))
+    assert_only_web_changed(before, read_state(ada), failed="blog")
     assert notes.list_numbers(ada) == [2, 1]
     ada.must("rollback --yes")
     assert (lab.running()["web"], lab.running()["blog_web"]) == ("v1", "broken")
@@ -192,8 +205,8 @@ def test_the_failed_release_of_another_application_can_still_be_rolled_back(lab)
     assert lab.running() == {"web": "v1", "blog_web": "b2"}
 
 
-@pytest.mark.long
-def test_applications_that_share_a_network_and_a_config_release_separately(lab):
+def test_applications_that_share_a_network_and_a_config_release_separately(any_lab):
+    lab = any_lab
     ada, blog = start(lab)
     mounted = {"configs": ["settings"]}
     ada.compose({"web": SITE | mounted}, configs=make_config("old"))
@@ -214,7 +227,10 @@ def test_applications_that_share_a_network_and_a_config_release_separately(lab):
     ada.must("pulumi preview --expect-no-changes -s dev")
 
     ada.compose({"web": SITE | mounted}, configs=make_config("new"))
-    assert "its shared networks, configs or secrets differ" in refuse(ada)
+    text = refuse(ada, "--keep-images --use-checkout")
+    assert "change 'notes_settings', which service 'blog_web' uses" in text
+    follow(ada, text)
+    ada.must("up notes --yes")
 
 
 @pytest.mark.long
@@ -239,42 +255,194 @@ def test_a_failure_that_the_proxy_depends_on_ends_cleanly(lab):
     assert storage.decode({"data": data}).failed == ["notes_web"]
 
 
-def refuse(checkout):
+def refuse(checkout, options="--keep-images"):
     """Return the output of an `up notes` that must be refused without any change."""
     before = read_state(checkout)
     result = checkout.run("up notes --yes")
     text = " ".join(result.text.split())
     assert result.code != 0
     assert REFUSAL in text
-    assert " with 'azure-swarm up --cloud azure'." in text
+    assert f"run 'azure-swarm up {options} --cloud azure'." in text
     assert list_changed(before, read_state(checkout)) == set()
     return text
 
 
+def follow(checkout, text):
+    """Run the command that a refusal names."""
+    command = re.findall(r"run 'azure-swarm (.*?) --cloud azure'", text)[0]
+    checkout.must(f"{command} --yes")
+
+
+def list_sites(checkout):
+    return [site["url"] for site in read_outputs(read_state(checkout))["sites"]]
+
+
+def test_a_team_adds_and_changes_its_application_beside_an_unreleased_one(any_lab):
+    lab = any_lab
+    ada, blog = start(lab, make_routed("notes"), make_routed("blog"), sites="true")
+    both = [NOTES, "blog=../../blog/compose.yaml"]
+    ada.set("dev", applications=[NOTES], protect="true")
+    ada.release("v1")
+    tasks = lab.tasks("notes_web")
+    ada.compose({"web": make_routed("draft")})
+    ada.code("draft")
+    ada.set("dev", applications=both)
+    ada.commit()
+
+    ada.must("up blog --yes")
+    assert list_sites(ada) == ["https://blog.acme.com", "https://notes.acme.com"]
+
+    web = {**make_routed("news"), "ports": ["8080:80"]}
+    blog.compose({"front": web, "db": notes.DATABASE}, volumes=notes.VOLUMES)
+    ada.must("up blog --yes")
+
+    assert lab.running().keys() >= {"web", "blog_front", "blog_db"}
+    assert "blog_web" not in lab.running()
+    assert list_sites(ada) == ["https://news.acme.com", "https://notes.acme.com"]
+    assert "blog_front:8080" in read_outputs(read_state(ada))["ingress"]
+    assert (lab.running()["web"], lab.tasks("notes_web")) == ("v1", tasks)
+    assert "draft" not in ada.builds
+    specs = lab.specs()
+    ada.must("up --keep-images --yes")
+    assert lab.specs() == specs
+
+
 @pytest.mark.long
-def test_changes_to_shared_resources_need_a_full_update(lab):
-    web = make_routed("notes")
-    ada, _blog = start(lab, web, sites="true")
-    ada.must("up --yes")
-
-    ada.set("dev", workers=1)
-    assert "settings differ from the last full update: hosts" in refuse(ada)
-    ada.git("restore", ".")
-    ada.compose({"web": make_routed("other")})
-    assert "its routes differ" in refuse(ada)
-    ada.compose({"web": make_routed("notes", port=81)})
-    assert "its routes differ" in refuse(ada)
-    ada.compose({"web": web, "db": notes.DATABASE}, volumes=notes.VOLUMES)
-    assert "its mounts differ" in refuse(ada)
-    ada.compose({"renamed": web})
-    assert "only a full update can remove notes_web" in refuse(ada)
-    ada.compose({"web": {**web, "ports": ["81:80"]}})
-    assert "its published ports differ" in refuse(ada)
-
-    ada.must("up --yes")
+def test_the_lock_still_protects_the_other_application(lab):
+    ada, _blog = start(lab, protect="true")
+    ada.release("v1")
     ada.code("v2")
+    ada.commit()
     ada.must("up notes --yes")
-    assert lab.running()["web"] == "v2"
+
+    done = ada.pulumi("destroy --yes --skip-preview --continue-on-error -s dev")
+
+    assert done.code != 0
+    assert lab.running() == {"web": "v2", "blog_web": "b1"}
+
+
+def test_the_other_application_needs_neither_its_repository_nor_its_secrets(any_lab):
+    lab = any_lab
+    web = {**make_routed("blog"), "secrets": ["key", "sample"], "env_file": "web.env"}
+    ada, blog = start(lab, make_routed("notes"), sites="true")
+    secrets = {"key": {"file": "key.txt"}, "sample": {"file": "sample.example"}}
+    blog.compose(
+        {"web": web, "db": notes.DATABASE}, secrets=secrets, volumes=notes.VOLUMES
+    )
+    for name in ("key.txt", "sample.example", "web.env"):
+        blog.write(name, "KEY=of-the-blog\n")
+    blog.commit()
+    ada.release("v1")
+    before = read_state(ada)
+    shutil.rmtree(blog.folder)
+    ada.code("v2")
+
+    ada.must("up notes --yes")
+
+    assert_only_web_changed(before, read_state(ada))
+
+
+def test_a_port_that_the_other_application_keeps_local_stays_closed(fast_lab):
+    ada, _blog = start(fast_lab, WEB, {**WEB, "ports": ["127.0.0.1:80:80"]})
+    ada.set("dev", publicPorts=["auto"])
+    ada.release("v1")
+    ada.code("v2")
+
+    ada.must("up notes --yes")
+
+    assert read_outputs(read_state(ada))["ingress"] == {}
+
+
+@pytest.mark.parametrize(
+    ("settings", "reason"),
+    variations.first(
+        [
+            ({"workers": 1}, "these shared settings have changed: hosts"),
+            ({"notify": ["ops@acme.com"]}, "settings have changed: backups"),
+            (
+                {"publicPorts": [80, 443]},
+                "close the ports [8080] of application 'blog'",
+            ),
+            ({"variables": {"NAME": "news"}}, "would move to https://news.acme.com"),
+        ]
+    ),
+)
+def test_a_shared_change_needs_an_update_that_releases_nothing(
+    fast_lab, settings, reason
+):
+    rule = {"traefik.http.routers.blog.rule": "Host(`${NAME:-blog}.acme.com`)"}
+    web = {**BLOG, "labels": rule}
+    ada, blog = start(fast_lab, make_routed("notes"), web, sites="true")
+    ada.release("v1")
+    blog.code("draft")
+    ada.code("v2")
+    ada.set("dev", **settings)
+
+    text = refuse(ada)
+    follow(ada, text)
+    ada.must("up notes --yes")
+
+    assert reason in text
+    assert (fast_lab.running()["web"], fast_lab.running()["blog_web"]) == ("v2", "b1")
+
+
+def test_a_service_that_another_update_has_just_added_is_not_deleted(fast_lab):
+    ada, blog = start(fast_lab)
+    ada.release("v1")
+    outdated = ada.pulumi("stack export -s dev").json
+    blog.compose({"web": BLOG, "cache": {"image": "redis:8", "deploy": FAST}})
+    ada.must("up blog --yes")
+    limit = targets.limit
+
+    def limit_earlier(_stack, request):
+        public = types.SimpleNamespace(whole_export=outdated)
+        return limit(types.SimpleNamespace(public=public), request)
+
+    with mock.patch.object(targets, "limit", limit_earlier):
+        result = ada.run("up notes --yes")
+
+    assert "Another update has changed the stack" in result.text
+    assert result.code == 1
+    assert "blog_cache" in fast_lab.running()
+
+
+def test_a_targeted_update_does_not_hide_a_removed_service(fast_lab):
+    ada = fast_lab.start({"web": SITE, "worker": WEB})
+    ada.release("v1")
+    ada.compose({"web": SITE, "jobs": WEB})
+    ada.pulumi(f"{notes.PLAIN_UP} --target '**::notes_web'")
+
+    ada.must("up notes --yes")
+
+    assert fast_lab.running().keys() == {"web", "jobs"}
+
+
+def test_the_programs_own_resources_wait_for_a_full_update(any_lab):
+    ada = any_lab.start({"web": SITE, "worker": WEB})
+    program = """
+import pulumi
+from azure_swarm import stacks
+from azure_swarm.providers.swarm import sdk
+
+after = pulumi.ResourceOptions(depends_on=[stacks.main()])
+sdk.RandomToken("own", {"length": 20}, after)
+"""
+    ada.write("deploy/__main__.py", program)
+    ada.release("v1")
+    before = read_state(ada)
+    ada.write("deploy/__main__.py", program.replace("20", "30"))
+    ada.code("typo")
+    assert ada.run("up notes --yes").code == 1
+    ada.code("v2")
+
+    ada.must("up notes --yes")
+
+    assert "own" not in list_changed(before, read_state(ada))
+    ada.compose({"web": SITE})
+    text = refuse(ada, "--keep-images --use-checkout")
+    assert "your program depends on its service 'notes_worker'" in text
+    follow(ada, text)
+    assert any_lab.running() == {"web": "v2"}
 
 
 @pytest.mark.long
@@ -320,17 +488,20 @@ def test_a_promoted_stack_keeps_its_images_and_commits(lab):
     assert read_commits(ada, "prod") == read_commits(ada)
 
 
-def test_only_a_completely_deployed_application_can_be_chosen(fast_lab):
+def test_only_a_listed_application_of_a_deployed_cluster_can_be_chosen(fast_lab):
     ada, blog = start(fast_lab)
-    assert "(deployed applications: none)" in ada.run("up notes --yes").last
+    assert "before the cluster's first update" in ada.run("up notes --yes").text
     ada.must("up --yes")
-    assert "(deployed applications: blog, notes)" in ada.run("preview note").last
+    assert "lists (notes, blog); got 'note'" in ada.run("preview note").text
     assert "cannot be limited to notes" in ada.run("up notes --build --yes").last
 
-    ada.compose({"web": {**WEB, "ports": ["81:80"]}})
+    ada.set("dev", workers=1)
     blog.code("typo")
     assert ada.run("up --yes").code != 0
-    assert "The last full update failed" in refuse(ada)
+    text = refuse(ada)
+    assert "the last update has failed to apply" in text
+    follow(ada, text)
+    ada.must("up notes --yes")
 
 
 @pytest.mark.long
@@ -355,7 +526,7 @@ def test_a_record_without_the_commits_of_applications_opens():
     stored = record.Record()
     stored.add(origins.Origin(commit="abc"), {"notes_web": versions.Version("nginx")})
     data = json.loads(storage.encode(stored, str)["data"])
-    del data["baseline"], data["checkouts"], data["released_alone"]
+    del data["settings"], data["checkouts"], data["released_alone"]
     del data["releases"][0]["applications"]
 
     outputs = {"format": 4, "data": json.dumps(data)}

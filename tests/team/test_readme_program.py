@@ -125,7 +125,6 @@ def test_an_upgrade_closes_no_open_port_unasked(lab, old):
     whole = ada.run("up --yes")
 
     assert (alone.code, whole.code) == (1, 1)
-    assert "does not list the open ports [3306, 8080]" in " ".join(alone.text.split())
     assert lab._records.read_text() == before
     advice = re.search(r"set 'publicPorts: (.*?)'", " ".join(whole.text.split()))[1]
     ada.set("dev", publicPorts=json.loads(advice))

@@ -131,7 +131,7 @@ def test_a_rollback_restores_the_port_and_keeps_the_protection(any_lab):
 
     assert held.code == 0
     assert "'notes_web' keeps its routes" in held.text
-    assert "update of all applications" in held.text
+    assert "update of its application" in held.text
     assert proxy.request(any_lab, f"{_URL}/a") == ("notes_web:80", _LOGIN)
 
 

@@ -31,12 +31,6 @@ def test_a_stack_of_0_5_0_replaces_only_its_jump_host(lab, tmp_path):
     machines = list_machines(ada)
     assert set(list_choices(ada)) == {False}
 
-    ada.code("v2")
-    ada.commit()
-    ada.must("up notes --yes")
-
-    assert lab.running()["web"] == "v2"
-    assert list_machines(ada) == machines
     tasks = lab.tasks("notes_web")
 
     ada.must("up --yes")

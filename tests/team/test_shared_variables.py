@@ -288,10 +288,11 @@ def test_releasing_one_application_does_not_skip_the_others_check(lab, tmp_path)
     old.must(ada, "up --yes")
     tasks = list_tasks(lab)
 
-    refused = ada.run("up notes --yes")
+    assert "has not updated the hosts" in ada.run("up notes --yes").text
+    refused = ada.run("up --keep-images --yes")
 
-    assert "which may change other" in refused.text
     assert follow(ada, refused) == ["OPEN_SIGNUP"]
+    ada.must("up --keep-images --yes")
     ada.must("up notes --yes")
     ada.must("up --yes")
     assert list_tasks(lab) == tasks

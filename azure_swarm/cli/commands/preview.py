@@ -32,5 +32,6 @@ def run(
 def _preview(stack: Stack, request: requests.Request, runner: runners.Runner) -> int:
     if code := runs.prepare_stack(stack):
         return code
+    request, options = targets.limit(stack, request)
     with request.publish():
-        return runner.preview(targets.list_options(stack, request))
+        return runner.preview(options)

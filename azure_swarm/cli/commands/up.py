@@ -68,8 +68,8 @@ def deploy(
     # The verdict needs the secrets after the update.
     stack.derive_key()
 
+    request, options = targets.limit(stack, request)
     with request.publish():
-        options = targets.list_options(stack, request)
         disk_deletion.refuse_unguarded(stack)
         if request.build and records.is_promoted(stack):
             if code := _start_build(stack, runner, ask=ask):
@@ -81,7 +81,8 @@ def deploy(
         report = updates.run(stack, runner, options, ask=ask and stack.cloud.is_real)
     if report.code:
         failed_updates.show(stack, runner, report, request)
-        return outcomes.Outcome(report.code, report.changes)
+        # Pulumi exits with 2 after a crash, which for us means an unknown option.
+        return outcomes.Outcome(1 if report.code == 2 else report.code, report.changes)
 
     stack.reload()
     swarms = state.list_ours(stack.public.whole_export, "SwarmCluster")

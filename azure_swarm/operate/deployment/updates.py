@@ -12,6 +12,7 @@ from azure_swarm.operate.hosts import power
 from azure_swarm.operate.releases import records
 from azure_swarm.operate.stack import moves, pulumi_cli, state, takeover
 from azure_swarm.operate.stacks import Stack
+from azure_swarm.releases import requests
 
 # Part of azure-native's error message for a resource that already exists.
 _EXISTS = "cannot create already existing resource"
@@ -61,6 +62,9 @@ def run(
     changes: list[pulumi_cli.Change] = []
     while True:
         options = [] if ask else runs.choose_unattended_options(stack)
+        if requests.read().application and not ask:
+            # Only the preview shows a change of the objects that other applications use.
+            options = ["--yes"]
         report = runner.update([*options, *targets])
         changes += report.changes
 

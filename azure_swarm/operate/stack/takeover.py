@@ -69,6 +69,7 @@ _TEXTS = (
     "swarm:index:SshAuthority",
     "swarm:index:HostIdentity",
     "swarm:index:RandomToken",
+    "swarm:index:Anchor",
     "swarm:index:FixedOutput",
     "swarm:index:SnapshotOnDelete",
     "swarm:index:ServerCertificate",

@@ -22,6 +22,7 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
     SwarmClientSource,
 )
 from azure_swarm.providers.swarm.types import (
+    anchor,
     attached_disk,
     backup_schedule,
     certificate,
@@ -185,6 +186,7 @@ def make_plugin(source: SwarmClientSource | None = None) -> provider.Plugin:
             keys.SshAuthority(),
             keys.HostIdentity(),
             keys.RandomToken(),
+            anchor.Anchor(),
             fixed_output.FixedOutput(),
             group_share.GroupShare(azure),
             registry_password.RegistryPassword(),

@@ -140,6 +140,23 @@ class RandomToken(base.Resource):
         super().__init__(name, args, opts)
 
 
+class AnchorArgs(TypedDict):
+    """Arguments of `Anchor`."""
+
+    application: pulumi.Input[str]
+    """Its name."""
+
+
+class Anchor(base.Resource):
+    """Depends on the resources of an application. While `up APPLICATION` leaves them out, a lock that depends on this
+    resource still protects them."""
+
+    token = "swarm:index:Anchor"
+
+    def __init__(self, name: str, args: AnchorArgs, opts: pulumi.ResourceOptions | None = None) -> None:
+        super().__init__(name, args, opts)
+
+
 class FixedOutputArgs(TypedDict):
     """Arguments of `FixedOutput`."""
 

@@ -33,7 +33,9 @@ def choose_applications(listed: Paths, update: updates.Update) -> Paths:
     An application that is no longer listed has no paths, so it is read from its deployed files.
     """
     stored = update.record
-    if update.request.application or not (update.releases_nothing and stored.files):
+    if update.request.application:
+        return {name: listed[name] for name in listed if not update.skips(name)}
+    if not (update.releases_nothing and stored.files):
         return listed
 
     chosen = dict(listed)

@@ -43,6 +43,8 @@ class Declarations:
         self.applications: Sequence[Application] = ()
         self.services: Mapping[str, Service] = {}
         self.config_inputs: Mapping[str, Any] = {}
+        self.resources: Sequence[pulumi.Resource] = ()
+        """The resources that the program has declared so far, from its `Cluster` on."""
 
     def add(self, application: Application) -> None:
         """Add an application, after all its resources have been declared."""

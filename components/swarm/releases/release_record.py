@@ -1,6 +1,5 @@
 """Writes the release record at the end of an update."""
 
-import asyncio
 import dataclasses
 import pathlib
 from collections.abc import Mapping, Sequence
@@ -9,11 +8,10 @@ from typing import Any
 import pulumi
 
 import azure_swarm
-from azure_swarm import failures, plugins, wording
+from azure_swarm import failures, plugins
 from azure_swarm.components import stack_hints
-from azure_swarm.components.swarm.releases import declarations
+from azure_swarm.components.swarm.releases import declarations, shared_settings
 from azure_swarm.releases import (
-    baselines,
     deployed_files,
     origins,
     outcomes,
@@ -42,7 +40,7 @@ class ReleaseRecord(pulumi.ComponentResource):
         self._update = update
         self._declared = declared
         self._platform = platform
-        self._baseline: baselines.Baseline | None = None
+        self._settings: Mapping[str, str] = {}
         self._shared: list[pulumi.Resource] = []
         self._files: Mapping[str, deployed_files.DeployedFiles] = {}
         self._written: pulumi.Output[None] = pulumi.Output.from_input(None)
@@ -57,31 +55,14 @@ class ReleaseRecord(pulumi.ComponentResource):
 
     def expect(
         self,
-        baseline: baselines.Baseline,
+        settings: Mapping[str, str],
         shared: Sequence[pulumi.Resource],
         files: Mapping[str, deployed_files.DeployedFiles],
     ) -> None:
-        """Record a baseline if the `shared` resources succeed, and the files that were read."""
-        self._baseline = baseline
+        """Record `settings` if the `shared` resources succeed, and the files that were read."""
+        self._settings = settings
         self._shared = list(shared)
         self._files = files
-
-    async def stop_after_failure(
-        self, resources: Sequence[pulumi.Resource]
-    ) -> Sequence[pulumi.Resource]:
-        """Return resources once they have succeeded, or record the failure and end the program.
-
-        With `--target`, Pulumi crashes if it must keep an undeclared resource whose dependency
-        has failed.
-        """
-        has_failed = len(await failures.list_succeeded(resources)) < len(resources)
-        for service in self._declared.services.values():
-            # In a preview, a service's name is unknown only if the provider has refused it.
-            has_failed |= await _read_output(service.resource, "name") is None
-        if has_failed:
-            await self._written.future()
-            failures.explain(wording.NOTHING_DELETED)
-        return resources
 
     async def _write(self, joined: pulumi.Output[Any]) -> None:
         # Read git early, because the user may continue to edit while hosts boot.
@@ -122,26 +103,20 @@ class ReleaseRecord(pulumi.ComponentResource):
                 f"one complete release, run '{command}'."
             )
         stored = outcomes.make_record(outcome)
-        stored.baseline = await self._choose_baseline(has_failed=bool(stored.failed))
+        stored.settings = await self._choose_settings()
         stored.deployed_with = azure_swarm.__version__
-        earlier_tasks = asyncio.all_tasks()
         self.register_outputs(storage.encode(stored, pulumi.Output.secret))
-        # `stop_after_failure` must not end the program before the outputs are sent.
-        await asyncio.wait(asyncio.all_tasks() - earlier_tasks)
 
-    async def _choose_baseline(self, *, has_failed: bool) -> baselines.Baseline | None:
-        """Return the inputs of shared resources that a later `up APPLICATION` is checked against.
-
-        After a failure, keep only those previous inputs that this update did not try to change.
-        """
-        previous = self._update.record.baseline
-        planned = self._baseline
-        if planned is None or planned == previous:
-            return planned
+    async def _choose_settings(self) -> Mapping[str, str]:
+        """Return the applied settings. After any failure, Pulumi keeps the hosts that should go."""
+        previous = self._update.record.settings
         shared = self._shared
-        if not has_failed and await failures.list_succeeded(shared) == shared:
-            return planned
-        return previous.keep_unaffected(planned) if previous else None
+        if (
+            self._settings == previous
+            or await failures.list_succeeded(shared) == shared
+        ):
+            return self._settings
+        return {**previous, shared_settings.UNFINISHED: ""}
 
     async def _read_result(
         self, service: declarations.Service, configs: versions.Configs

@@ -9,7 +9,7 @@ import azure_swarm
 from azure_swarm import compose
 from azure_swarm.components import inputs, last_update
 from azure_swarm.migrations import format_4
-from azure_swarm.releases import origins, record, requests, storage, updates
+from azure_swarm.releases import exclusions, origins, record, requests, storage, updates
 
 
 def begin(swarm: str, request: requests.Request) -> updates.Update:
@@ -25,20 +25,37 @@ def begin(swarm: str, request: requests.Request) -> updates.Update:
         raise inputs.ComponentError(str(error)) from error
     _warn_of_downgrade(stored.deployed_with)
 
+    included = [request.application]
+    if not request.covers(swarm):
+        included = []
+        request = dataclasses.replace(request, promotion=None, source_outputs={})
+    update = dataclasses.replace(updates.begin(stored, request), included=included)
+    if request.application:
+        _require_same_state(request)
+
     deployed = record.list_applications(stored.list_known())
     commits = [
         project_commit
         for name, (project_commit, _) in stored.checkouts.items()
-        if name in deployed and not request.skips(swarm, name)
+        if name in deployed and not update.skips(name)
     ]
     if not request.application:
         release = stored.find(max(map(stored.get_current, deployed), default=0))
         commits = [release.origin.commit if release else "", stored.checkout, *commits]
     _warn_if_missing("This checkout", pathlib.Path.cwd(), *commits)
+    return update
 
-    if not request.covers(swarm):
-        request = dataclasses.replace(request, promotion=None, source_outputs={})
-    return updates.begin(stored, request)
+
+def _require_same_state(request: requests.Request) -> None:
+    """Refuse `up APPLICATION` if it would delete what another update has just added."""
+    if (
+        exclusions.make_hash(last_update.read_by_urn(), request)
+        != request.excluded_hash
+    ):
+        raise inputs.ComponentError(
+            "Another update has changed the stack since this command started. Nothing was "
+            "changed. Run the command again."
+        )
 
 
 def list_sources(model: compose.StackSpec, stored: record.Record) -> list[pathlib.Path]:

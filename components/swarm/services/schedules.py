@@ -12,13 +12,18 @@ _SERVICE = "swarm:index:Service"
 _SOFTWARE = "swarm:index:HostSoftware"
 
 
-def has_cronjob(projects: Sequence[compose.Project]) -> bool:
+def has_cronjob(
+    projects: Sequence[compose.Project], kept: Mapping[str, compose.StackSpec]
+) -> bool:
     """True if an application runs swarm-cronjob, or if it may be running outside this stack.
 
     An external swarm-cronjob is assumed if the last update deployed services with its
     labels that the managers do not start, but did not deploy swarm-cronjob itself.
+    The `kept` applications stay as they are deployed.
     """
     if any(map(compose.runs_cronjob, projects)):
+        return True
+    if any(map(automation.runs_cronjob, list_specs(kept))):
         return True
     states = last_update.list_states(_SERVICE)
     deployed = {state["name"]: state["spec"] for state in states}

@@ -28,7 +28,7 @@ class RouteChange:
         self._cluster = cluster
         self._model = model
         self._is_deployed = bool(last_update.list_specs(routing.SERVICE))
-        self._recorded = _read_recorded(name)
+        self._recorded = read_recorded(name)
         data = secret_values.fill_data(model.configs["sites"]["Data"], model.outputs)
         encoded: pulumi.Output[str] = pulumi.Output.from_input(data)
         self._declared = encoded.apply(lambda text: base64.b64decode(text).decode())
@@ -92,16 +92,21 @@ class RouteChange:
             # Pulumi skips the proxies, so a rollback finds the old routes and their protection.
             return self._recorded or declared
         declared = routing.move_ports(declared, self._index_kept_ports())
-        held = await self._list_older(services)
+        skipped = self._list_skipped(declared)
+        held = skipped | await self._list_older(services)
         if not held or not (live := await self._read()):
             return declared
+        ports = routing.index_ports(live)
+        declared = routing.move_ports(
+            declared, {name: ports.get(name, "") for name in skipped}
+        )
 
         exposed = held & transition.list_exposed(_parse(live), _parse(declared))
         for name in sorted(exposed):
             pulumi.warn(
                 f"Service '{name}' keeps its routes, because the new routes would remove "
                 "access control from its current code. They change with the first update "
-                "of all applications in which it has its new code."
+                "of its application in which it has its new code."
             )
         if not exposed:
             return declared
@@ -110,10 +115,19 @@ class RouteChange:
         self._refuse_removal(routes, exposed)
         return routes
 
+    def _list_skipped(self, routes: str) -> set[str]:
+        """List the routed services that `up APPLICATION` leaves alone."""
+        return {
+            name
+            for name in routing.list_services(routes) & {*self._cluster.service_names}
+            if self._cluster.update.skips(record.get_application(name))
+        }
+
     def _refuse_removal(self, routes: str, exposed: Collection[str]) -> None:
         """End the update if it would delete a service that the kept routes use."""
         stored = self._cluster.update.record
         needed = stored.list_known() & routing.list_services(routes)
+        needed -= self._list_skipped(routes)
         for name in filter(
             last_update.list_specs,
             sorted(needed - self._cluster.declared.services.keys()),
@@ -166,7 +180,7 @@ class RouteChange:
 def list_leaving(name: str, routes: sites.Routes) -> set[str]:
     """List the services that a remaining site needs only until its routes have changed."""
     hosts = {site.name for site in routes.sites}
-    recorded = _read_recorded(name)
+    recorded = read_recorded(name)
     used = set()
     for route in _parse(recorded) if recorded else ():
         if route.hosts & hosts:
@@ -174,7 +188,7 @@ def list_leaving(name: str, routes: sites.Routes) -> set[str]:
     return used.difference(routes.services)
 
 
-def _read_recorded(name: str) -> str:
+def read_recorded(name: str) -> str:
     """Return the routes of a `Sites` component in the previous state."""
     config = last_update.find(sdk.Config.token, f"{name}_sites")
     return base64.b64decode(config.get("data", "")).decode()

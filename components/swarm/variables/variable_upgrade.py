@@ -23,8 +23,7 @@ def refuse_changes(
 
     `read_compose_files` knows no swarm, and therefore has no `update`.
     """
-    update = update or updates.Update(record.Record())
-    stored = update.record
+    stored = update.record if update else record.Record()
     shared = sorted(
         name
         for name, value in variables.items()
@@ -34,24 +33,15 @@ def refuse_changes(
     if not (shared and projects and older_defaults.is_first_update(state)):
         return
 
-    read = {project.stack for project in projects}
-    unread = {*record.list_applications(stored.list_known())} - {
-        *read,
-        *record.BUILT_IN,
-    }
-    # This update ends the check, although the other applications may use any of the variables.
-    if update.request.application and unread:
-        _refuse(shared, f"which may change {', '.join(sorted(unread))}")
-
     environment = secret_values.make_environment(variables).data
     changing = hidden_variables.list_changing(
         projects, environment, shared, stored, last_update.list_specs
     )
     if changing:
-        _refuse(changing, "which would change the deployed services")
+        _refuse(changing)
 
 
-def _refuse(names: Sequence[str], effect: str) -> None:
+def _refuse(names: Sequence[str]) -> None:
     hints = stack_hints.make()
     unset = shlex.quote(pulumi_files.UNSET)
     commands = [
@@ -60,8 +50,8 @@ def _refuse(names: Sequence[str], effect: str) -> None:
     ]
     raise inputs.ComponentError(
         f"The variables in Pulumi.{hints.stack}.yaml no longer hide those in Pulumi.yaml. This "
-        f"stack would now get {', '.join(names)} from there, {effect}. Nothing was changed. "
-        "To keep the deployed values, run:\n"
+        f"stack would now get {', '.join(names)} from there, which would change the deployed "
+        "services. Nothing was changed. To keep the deployed values, run:\n"
         f"{''.join(commands)}"
         "To accept a value, set that entry to the value in Pulumi.yaml instead. After the next "
         "update, you can remove the entry, and the project's value applies."

@@ -1,7 +1,7 @@
 """Selects the volumes that the data disk stores, and edits their services to use it."""
 
 import dataclasses
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from azure_swarm import compose, wording
@@ -32,10 +32,12 @@ def add_label(host: plans.HostPlan, label: str) -> plans.HostPlan:
 def put_on_disk(
     models: Mapping[str, compose.StackSpec],
     hosts: Sequence[plans.HostPlan],
+    fixed: Collection[str] = (),
 ) -> dict[str, list[str]]:
     """Edit eligible services' specs to use the data disk, and return their volumes by service.
 
-    The other services keep host-local volumes, and the `storage` module warns about them.
+    The other services keep host-local volumes, and the `storage` module warns about them. The
+    `fixed` services have their deployed specs, and stay where they are.
     """
     found = find_host(hosts)
     if found is None:
@@ -61,9 +63,11 @@ def put_on_disk(
     # Services that already use the data disk have priority for that capacity.
     for name in sorted(used, key=_is_new_to_disk):
         spec = specs[name]
+        if name in fixed and not disk.follows(spec):
+            continue
         if not homes.can_follow_disk(spec) or storage.stays_on_hosts(spec):
             continue
-        if not placement.can_run(spec, host):
+        if name not in fixed and not placement.can_run(spec, host):
             continue
         left = _reserve(free, spec)
         if all(amount >= 0 for amount in left.values()):

@@ -47,10 +47,9 @@ def read(model: compose.StackSpec, access: Access) -> None:
     result = model.image_volumes
     images = {stage.base for stage in stages.values() if stage.base}
     found = _recall(images, access.recorded or _read_record("images"))
-    result.workdirs.update(_recall(images, _read_record("workdirs")))
     result.health_checks.update(_recall(images, _read_record("healthChecks")))
     unknown = images if access.pull else images - found.keys()
-    incomplete = images - (result.workdirs.keys() & result.health_checks.keys())
+    incomplete = images - result.health_checks.keys()
     # The base of any stage may have `ONBUILD` instructions.
     bases = {
         base
@@ -64,7 +63,6 @@ def read(model: compose.StackSpec, access: Access) -> None:
             result.has_triggers[image] = paths["hasTriggers"]
         if image not in images:
             continue
-        result.workdirs[image] = paths["workdir"]
         result.health_checks[image] = paths["healthCheck"]
         if image in unknown:
             found[image] = paths["volumes"]
@@ -121,13 +119,11 @@ def make_record(model: compose.StackSpec) -> dict[str, Any]:
         if key not in found.unchecked:
             anonymous[spec["Name"]] = sorted(set(paths) - mounts.index(spec).keys())
     images = {_hash(image): paths for image, paths in found.by_image.items()}
-    workdirs = {_hash(image): path for image, path in found.workdirs.items()}
     checks = {_hash(image): check for image, check in found.health_checks.items()}
     triggers = {_hash(image): value for image, value in found.has_triggers.items()}
     return {
         "images": images,
         "anonymous": anonymous,
-        "workdirs": workdirs,
         "healthChecks": checks,
         "triggers": triggers,
     }

@@ -79,7 +79,6 @@ def _record(plan: program.Plan, previous: str) -> Sequence[recording.Registratio
         return {
             image: {
                 "volumes": program.IMAGES[image],
-                "workdir": "/",
                 "healthCheck": {},
                 "hasTriggers": False,
             }

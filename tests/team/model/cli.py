@@ -184,8 +184,6 @@ class Command:
         return self.do_up()
 
     def do_up(self):
-        if self._options.exclude:
-            raise NotImplementedError("The model of Pulumi lacks `up --exclude`.")
         return self._change("update", self._run_program)
 
     def do_refresh(self):
@@ -273,6 +271,7 @@ class Command:
             report,
             continues=options.continue_on_error,
             is_target=self._is_target,
+            excludes=bool(options.exclude),
         )
         try:
             operate(run)

@@ -27,7 +27,9 @@ class Killed(KeyboardInterrupt):
 class Run:
     """One preview, update or refresh. It does not modify the state that it is given."""
 
-    def __init__(self, resources, make_plugin, report, *, continues, is_target):
+    def __init__(
+        self, resources, make_plugin, report, *, continues, is_target, excludes
+    ):
         self.report = report
         self.is_cancelled = False
         self.on_cancel = lambda: None
@@ -38,6 +40,7 @@ class Run:
         self._make_plugin = make_plugin
         self._continues = continues
         self._is_target = is_target
+        self._excludes = excludes
         self._kept = []
         """The declared resources that `--target` leaves as they were."""
         self._uncreated = set()
@@ -188,7 +191,9 @@ class Run:
                 needed |= list_needed(entry)
         affected = set()
         for entry in self.resources:
-            if self._is_target(entry["urn"]) or affected & list_needed(entry):
+            # Only `--target` extends a deletion to the dependents.
+            follows = not self._excludes and affected & list_needed(entry)
+            if self._is_target(entry["urn"]) or follows:
                 affected.add(entry["urn"])
         obsolete = affected - needed - self._declared
         return [

@@ -25,7 +25,6 @@ def _read_images(monkeypatch):
         return {
             image: {
                 "volumes": [],
-                "workdir": "/",
                 "healthCheck": HEALTH_CHECKS[image],
                 "hasTriggers": False,
             }

@@ -28,6 +28,7 @@ _STATES: dict[str, dict[str, Any]] = {
         "caPrivateKey": "k",
         "publicKey": "k",
     },
+    "Anchor": {"application": "shop"},
     "FixedOutput": {"ownerId": "/o", "output": "v", "value": "v"},
     "GroupShare": {"subscription": "s", "group": "g", "suffix": "--a", "name": "g"},
     "MachineSettings": {

@@ -40,6 +40,7 @@ def test_the_classes_are_those_of_the_schema():
 _ARGS: dict[str, dict[str, Any]] = {
     "SshAuthority": {"comment": "c"},
     "HostIdentity": {"name": "h", "principals": ["h"], "ca_private_key": "k"},
+    "Anchor": {"application": "shop"},
     "FixedOutput": {"owner_id": "/o", "output": "v"},
     "GroupShare": {"subscription": "s", "group": "g", "suffix": "--a"},
     "MachineSettings": {"machine_id": "/m"},

@@ -32,7 +32,7 @@ async def list_paths(arguments: kit.Plain) -> kit.Plain:
     """Implement the function `listImagePaths`, which needs no swarm.
 
     It takes `images`, `accounts` (user:password by server) and `authorities` (CA
-    certificates). It returns the `volumes`, the `workdir` and the timings of the `healthCheck`
+    certificates). It returns the `volumes` and the timings of the `healthCheck`
     of each readable image, and `hasTriggers` for its `ONBUILD` instructions.
     """
     accounts = arguments.get("accounts") or {}
@@ -49,7 +49,6 @@ async def list_paths(arguments: kit.Plain) -> kit.Plain:
             paths = [posixpath.normpath(path) for path in config.get("Volumes") or ()]
             found[image] = {
                 "volumes": sorted(path for path in paths if path.startswith("/")),
-                "workdir": config.get("WorkingDir") or "/",
                 "healthCheck": _read_timings(config.get("Healthcheck") or {}),
                 "hasTriggers": bool(config.get("OnBuild")),
             }

@@ -28,13 +28,12 @@ def _list(registry, image, account=_ACCOUNT):
 
 def test_the_paths_are_read_only_with_valid_credentials(registry):
     check = {"Test": ["CMD", "check"], "Interval": 5}
-    fields = {"Volumes": {"/data/": {}}, "WorkingDir": "/app", "Healthcheck": check}
+    fields = {"Volumes": {"/data/": {}}, "Healthcheck": check}
     config = json.dumps({"config": fields | {"OnBuild": ["COPY . ."]}}).encode()
     image = f"db@{registry.add_image('db', b'layer', config=config)}"
 
     assert _list(registry, image) == {
         "volumes": ["/data"],
-        "workdir": "/app",
         "healthCheck": {"Interval": 5},
         "hasTriggers": True,
     }
@@ -46,7 +45,6 @@ def test_an_image_without_volumes_differs_from_an_unreadable_image(registry):
 
     assert _list(registry, "web:1") == {
         "volumes": [],
-        "workdir": "/",
         "healthCheck": {},
         "hasTriggers": False,
     }

@@ -3,12 +3,12 @@
 import pytest
 
 from azure_swarm.components import options
-from azure_swarm.components.swarm.scopes import requirements
+from azure_swarm.components.swarm.releases import shared_settings
 from azure_swarm.migrations import format_4
 
 
 def make_hash(group):
-    return requirements._hash_settings({"group": group})["group"]
+    return shared_settings.make_hashes({"group": group})["group"]
 
 
 @pytest.mark.parametrize(

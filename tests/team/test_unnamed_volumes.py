@@ -2,9 +2,7 @@
 
 import pytest
 
-from azure_swarm.components.swarm.volumes import hidden_code
 from azure_swarm.engine_api import homes
-from azure_swarm.providers.swarm.transport import image_configs
 from tests.team import outages, released_version, starting_points
 from tests.team.data_story import UP, service
 from tests.team.lab import WEB
@@ -12,9 +10,7 @@ from tests.team.lab import WEB
 _APP = "FROM scratch\nWORKDIR /app\nCOPY . .\n"
 _HIDING = f"{_APP}VOLUME /app\n"
 _REFUSAL = "hide the code of this release"
-_WARNING = "A release cannot replace the code there"
-_OUTDATED = "may already run outdated code, because release 1 had another image"
-_SEEDS = "Newer files of the image have no effect there"
+_WARNING = "Its next image will be refused"
 _EPHEMERAL = {"labels": {"azure-swarm.ephemeral": "/app"}}
 _PROMOTE = "promote --from test -s prod --yes"
 _MIGRATE = {"build": "job", "deploy": {"mode": "replicated-job"}}
@@ -79,8 +75,9 @@ def test_changed_code_is_refused_until_the_advice_is_followed(fast_lab):
     _refuse(fast_lab, ada.run)
     assert (
         "Service 'notes_web' has the volume 'notes_web.app' at /app, which keeps the files "
-        "of its first image. It would hide the code of this release. If /app has only data, "
-        "or to keep the old code, mount a named volume there. To use each release's "
+        "of its first image. It may hide the code of this release. If /app has only data, "
+        "or to keep the old code, add 'app:/app' to the service's volumes, and "
+        "'app: {name: notes_web.app}' to the top-level volumes. To use each release's "
         "files, add 'azure-swarm.ephemeral: /app' to the service's deploy.labels "
         "(or append ',/app' if that label exists). In the "
         "same update, mount a new named volume at each folder inside /app where this "
@@ -92,7 +89,8 @@ def test_changed_code_is_refused_until_the_advice_is_followed(fast_lab):
     assert fast_lab.running() == {"migrate": "v2", "web": "v2"}
 
 
-def test_plain_pulumi_is_refused_before_it_builds_or_adds_a_host(lab):
+def test_plain_pulumi_is_refused_before_it_builds_or_adds_a_host(any_lab):
+    lab = any_lab
     ada = _deploy(lab)
     hosts = set(lab.machines["dev"].all)
     ada.set("dev", workers="1")
@@ -110,27 +108,41 @@ def test_a_named_volume_at_the_same_path_keeps_the_old_files(fast_lab):
     volumes = fast_lab.machines["dev"].volumes
     rows = volumes.read("notes_web")
     _change(ada, "v2")
-    _mount(ada, "site:/app")
+    web = service("app:/app", build="web")
+    named = {"app": {"name": "notes_web.app"}}
+    ada.compose({"migrate": _MIGRATE, "web": web}, volumes=named)
 
-    assert "its first image" not in ada.must(UP).text
+    text = ada.must(UP).text
+
+    assert "its first image" not in text
+    assert "copied" not in text
 
     assert volumes.read("notes_web")[: len(rows)] == rows != []
 
 
-def test_data_folders_allow_releases_and_changed_seed_files_only_warn(fast_lab):
-    ada = _create(fast_lab, f"{_APP}VOLUME /app/var/ /app/uploads /data\n")
-    ada.write("web/uploads/logo", "first")
-    _mount(ada, "/app/node_modules")
-    ada.must(UP)
-
+@pytest.mark.parametrize(
+    "dockerfile",
+    [
+        f"{_APP}VOLUME /tmp /var/log/app /app/logs /var/cache/nginx\n",
+        "FROM redis:8\nCOPY version /\nVOLUME /data\n",
+    ],
+    ids=["disposable", "database"],
+)
+def test_temporary_files_logs_and_databases_need_no_answer(fast_lab, dockerfile):
+    ada = _deploy(fast_lab, dockerfile)
     _change(ada, "v2")
+
     assert "its first image" not in ada.must(UP).text
 
-    ada.write("web/uploads/logo", "second")
-    assert (
-        f"uploads, which keeps the files of its first image. {_SEEDS}"
-        in ada.must(UP).text
-    )
+    assert fast_lab.running()["web"] == "v2"
+
+
+def test_a_theme_that_the_entrypoint_copies_once_is_refused(fast_lab):
+    fast_lab.image_volumes["wordpress:6"] = ["/var/www/html"]
+    ada = _deploy(fast_lab, "FROM wordpress:6\nCOPY version /usr/src/wordpress/\n")
+    _change(ada, "v2")
+
+    assert "ephemeral: /var/www/html" in _refuse(fast_lab, ada.run)
 
 
 def test_the_label_alone_is_reported_and_can_be_undone(fast_lab):
@@ -147,25 +159,6 @@ def test_the_label_alone_is_reported_and_can_be_undone(fast_lab):
     _mount(ada, "media:/app/media", deploy=_EPHEMERAL)
     ada.must(UP)
     assert volumes.read("notes_web", "/app/media")[:1] == uploads
-
-
-@pytest.mark.long
-def test_an_inherited_volume_refuses_only_changes_inside_it(fast_lab):
-    config = {"Volumes": {"/var/www/html": {}}, "WorkingDir": "/var/www/html"}
-    ada = _create(
-        fast_lab, "FROM wordpress\nCOPY php.ini /\nCOPY version a.php themes/\n"
-    )
-    ada.write("web/a.php", "")
-    ada.write("web/php.ini", "first")
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(image_configs, "_ask_local_engine", lambda _image: config)
-        ada.must(UP)
-
-    ada.write("web/php.ini", "second")
-    ada.must(UP)
-
-    _change(ada, "v2")
-    assert "ephemeral: /var/www/html" in _refuse(fast_lab, ada.run)
 
 
 def _release_to_test_alone(ada):
@@ -190,22 +183,6 @@ def test_a_promotion_is_judged_by_its_image_and_not_by_the_checkout(fast_lab):
 
     _mount(ada, deploy=_EPHEMERAL)
     ada.must(promote)
-    assert fast_lab.running("prod")["web"] == "v2"
-
-
-@pytest.mark.long
-def test_a_promotion_that_changes_other_files_is_deployed(fast_lab):
-    dockerfile = (
-        "FROM scratch\nWORKDIR /app\nCOPY main .\nCOPY version /\nVOLUME /app\n"
-    )
-    ada = _create(fast_lab, dockerfile, ("test", "prod"))
-    ada.write("web/main", "#!/bin/sh")
-
-    for version in ("v1", "v2"):
-        _change(ada, version)
-        ada.must(f"{UP} -s test")
-        ada.must(_PROMOTE)
-
     assert fast_lab.running("prod")["web"] == "v2"
 
 
@@ -270,30 +247,6 @@ def test_a_removed_service_does_not_return_with_its_old_code(fast_lab):
 
 
 @pytest.mark.long
-def test_files_that_only_a_command_writes_cause_a_warning(fast_lab):
-    dockerfile = "FROM scratch\nWORKDIR /app\nRUN git clone -b v1 a .\nVOLUME /app\n"
-    ada = _deploy(fast_lab, dockerfile)
-    ada.write("web/Dockerfile", dockerfile.replace("v1", "v2"))
-    _change(ada, "v2")
-
-    assert _SEEDS in ada.must(UP).text
-
-
-def test_a_stack_without_hashes_is_told_of_outdated_code(fast_lab):
-    ada = _create(fast_lab)
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(hidden_code.Guard, "_check", lambda *_arguments: "")
-        ada.must(UP)
-        _change(ada, "v2")
-        ada.must(UP)
-
-    assert _OUTDATED in ada.must(UP).text
-    assert _OUTDATED in ada.must("preview").text
-    _change(ada, "v3")
-    _refuse(fast_lab, ada.run)
-
-
-@pytest.mark.long
 def test_a_stack_of_0_3_0_can_be_rolled_back_and_repaired(lab, tmp_path):
     old = released_version.ReleasedVersion("b2562df", tmp_path / "old")
     files = {**_FILES, "web/Dockerfile": _HIDING}
@@ -306,7 +259,7 @@ def test_a_stack_of_0_3_0_can_be_rolled_back_and_repaired(lab, tmp_path):
     tasks = lab.tasks("notes_web")
     released_version.consent(ada, "dev")
 
-    assert _OUTDATED in ada.must(UP).text
+    assert _WARNING in ada.must(UP).text
     assert lab.tasks("notes_web") == tasks
     ada.must("rollback --yes")
     ada.must(UP)
@@ -315,19 +268,3 @@ def test_a_stack_of_0_3_0_can_be_rolled_back_and_repaired(lab, tmp_path):
     _follow_advice(lab, ada)
 
     assert lab.running()["web"] == "v3"
-
-
-@pytest.mark.long
-@pytest.mark.parametrize(("folder", "is_refused"), [("job", True), ("web", False)])
-def test_sql_files_are_code_in_a_job_and_seeds_elsewhere(fast_lab, folder, is_refused):
-    ada = _create(fast_lab, _APP)
-    ada.write(f"{folder}/Dockerfile", "FROM scratch\nCOPY sql /db\nVOLUME /db\n")
-    ada.write(f"{folder}/sql/1.sql", "a")
-    ada.commit()
-    ada.must(UP)
-    ada.write(f"{folder}/sql/2.sql", "b")
-    ada.commit()
-
-    result = ada.run(UP)
-
-    assert (bool(result.code), _REFUSAL in result.text) == (is_refused, is_refused)

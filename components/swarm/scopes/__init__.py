@@ -1,1 +1,0 @@
-"""The steps in which an `up` of the whole stack and `up APPLICATION` differ."""
