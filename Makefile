@@ -110,9 +110,9 @@ test-all: test-ci test-long ## Run `test-ci` and `test-long`
 test-edits:
 	@env -u MAKEFLAGS nice -n 4 $(python) -m pytest -p tests.progress -m '$(marked)' -n 2 --dist loadfile tests/upgrade tests/edits tests/simulation tests/team
 
-# These tests wait about half of their time, so run four files in parallel.
+# These tests wait for a part of their time. A fourth environment would only slow the others down.
 test-suites:
-	@env -u MAKEFLAGS $(python) -m pytest -p tests.progress -p tests.order -m '$(marked)' -n 4 --dist loadfile --no-loadscope-reorder \
+	@env -u MAKEFLAGS $(python) -m pytest -p tests.progress -p tests.order -m '$(marked)' -n 3 --dist loadfile --no-loadscope-reorder \
 		tests/installed tests/e2e tests/setup tests/languages tests/sandbox tests/recipes tests/apps tests/client tests/azure tests/page
 
 test-kernel: ## Test the sandbox on an ordinary kernel in a virtual machine (4 to 10 minutes)

@@ -9,7 +9,6 @@ SLOWEST = (
     "tests/e2e/test_ordinary.py",
     "tests/installed/test_first_hour.py",
     "tests/installed/test_tutorial.py",
-    # These mostly wait, so they suit the fourth worker while the three above are busy.
     "tests/sandbox/test_contract.py",
     "tests/sandbox/compose/test_adoption.py",
     "tests/sandbox/compose/test_parity.py",
