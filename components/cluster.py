@@ -309,6 +309,8 @@ class Cluster(pulumi.ComponentResource):
         self.ingress = self._create_ingress()
         self.hosts = self._create_hosts()
         self.registry = self._create_registry()
+        if self._update.request.application:
+            other_applications.refuse_new_machines(declared)
         self.swarm = self._create_swarm()
         self.swarm.declared.resources = declared
         self.disk = self._create_disk()
@@ -437,7 +439,7 @@ class Cluster(pulumi.ComponentResource):
                 update, self._args.get("applications", {})
             )
             if change := shared_settings.describe_change(update.record, self._args):
-                other_applications.refuse(change)
+                other_applications.refuse_settings(update.record, change)
         if self._site_options.sites:
             included = [*update.included, sites.APPLICATION]
             update = dataclasses.replace(update, included=included)
@@ -599,9 +601,6 @@ class Cluster(pulumi.ComponentResource):
                 args["availability_set"] = sets[host.role]
             name = host.name.removeprefix(self._prefix)
             hosts[name] = container_host.ContainerHost(host.name, args, self._opts)
-            is_new = not last_update.has_machine(hosts[name].host_name)
-            if is_new and self._update.request.application:
-                other_applications.refuse(f"host '{name}' would get a new VM")
         return hosts
 
     def _create_registry(self) -> container_image.Registry:

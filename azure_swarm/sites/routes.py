@@ -117,17 +117,22 @@ def make_routes(
     http["middlewares"][READY] = {"headers": headers}
 
     sites = _list_sites(found)
-    secure = {site.name for site in sites if site.url.startswith("https:")}
     return Routes(
         http=http,
         version=version,
-        names=sorted(filter(rules.can_certify, secure)),
+        names=list_certified(sites),
         sites=sites,
         services=sorted(known.reached),
         networks=_list_missing_networks(projects),
         exposed=exposed,
         with_secrets=known.with_secrets,
     )
+
+
+def list_certified(sites: Collection[Site]) -> list[str]:
+    """List the host names that need a certificate."""
+    secure = {site.name for site in sites if site.url.startswith("https:")}
+    return sorted(filter(rules.can_certify, secure))
 
 
 def _list_definitions(

@@ -149,6 +149,24 @@ def combine(
     return parts
 
 
+def keep(
+    live: Sequence[Route], declared: Sequence[Route], services: Collection[str]
+) -> list[Route]:
+    """Return exactly the live routes of some services, and the declared routes of all others.
+
+    A route without a service, such as a redirect, stays if only those services use its host names.
+    """
+    serving = [route for route in (*live, *declared) if route.services != {""}]
+    own = [route for route in serving if not route.services.isdisjoint(services)]
+    hosts = {host for route in own for host in route.hosts} - {""}
+    hosts -= {host for route in serving if route not in own for host in route.hosts}
+
+    def stays(route: Route) -> bool:
+        return route in own or bool(route.hosts and route.hosts <= hosts)
+
+    return [*filter(stays, live), *itertools.filterfalse(stays, declared)]
+
+
 def list_exposed(live: Sequence[Route], declared: Sequence[Route]) -> set[str]:
     """List the services at whose host names or paths a kind of protection would disappear."""
     exposed: set[str] = set()

@@ -116,9 +116,9 @@ def read(
         variable_upgrade.refuse_changes(projects, variables, update)
         routes = None
         if site_options.sites:
-            others = other_routes.load(prefix, kept, update, given)
+            others = other_routes.load(kept, update, given)
             routes = built_in.make_routes([*projects, *others], site_options)
-            other_routes.refuse_changes(prefix, kept, routes)
+            routes = other_routes.keep_sites(prefix, kept, routes)
         elif not kept:
             sites.warn_of_missing_proxy(projects)
         applications = _convert(

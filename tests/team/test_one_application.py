@@ -16,11 +16,11 @@ from azure_swarm.providers import kit
 from azure_swarm.providers.swarm.types import service
 from azure_swarm.releases import origins, record, storage, versions
 from tests import manual, variations
-from tests.team import checkouts, notes, outages
+from tests.team import checkouts, notes, outages, proxy
 from tests.team.lab import FAST, PAUSING, WEB
 
 SITE = {**WEB, "ports": ["80:80"]}
-BLOG = {**WEB, "ports": ["8080:80"]}
+BLOG = {**WEB, "ports": ["8080:80"], "healthcheck": {"test": "true"}}
 NOTES = "notes=../compose.yaml"
 REFUSAL = "Application 'notes' cannot be released alone"
 
@@ -151,7 +151,7 @@ def test_a_clone_without_the_sibling_releases_behind_the_proxy(lab, stack):
     ada, blog = start(
         lab, make_routed("notes"), stack=stack, sites="true", monitoring="true"
     )
-    ada.set(stack, notify=["ops@acme.com"])
+    ada.set(stack, notify="ops@acme.com")
     blog.compose(
         {"web": make_routed("blog"), "db": notes.DATABASE}, volumes=notes.VOLUMES
     )
@@ -227,9 +227,9 @@ def test_applications_that_share_a_network_and_a_config_release_separately(any_l
     ada.must("pulumi preview --expect-no-changes -s dev")
 
     ada.compose({"web": SITE | mounted}, configs=make_config("new"))
-    text = refuse(ada, "--keep-images --use-checkout")
+    text = refuse(ada, "preview --keep-images --use-checkout")
     assert "change 'notes_settings', which service 'blog_web' uses" in text
-    follow(ada, text)
+    ada.must("up --keep-images --use-checkout --yes")
     ada.must("up notes --yes")
 
 
@@ -255,14 +255,14 @@ def test_a_failure_that_the_proxy_depends_on_ends_cleanly(lab):
     assert storage.decode({"data": data}).failed == ["notes_web"]
 
 
-def refuse(checkout, options="--keep-images"):
+def refuse(checkout, command="up --keep-images"):
     """Return the output of an `up notes` that must be refused without any change."""
     before = read_state(checkout)
     result = checkout.run("up notes --yes")
     text = " ".join(result.text.split())
     assert result.code != 0
     assert REFUSAL in text
-    assert f"run 'azure-swarm up {options} --cloud azure'." in text
+    assert f"run 'azure-swarm {command} --cloud azure'." in text
     assert list_changed(before, read_state(checkout)) == set()
     return text
 
@@ -358,25 +358,27 @@ def test_a_port_that_the_other_application_keeps_local_stays_closed(fast_lab):
     variations.first(
         [
             ({"workers": 1}, "these shared settings have changed: hosts"),
-            ({"notify": ["ops@acme.com"]}, "settings have changed: backups"),
+            ({"notify": "ops@acme.com"}, "settings have changed: backups"),
             (
                 {"publicPorts": [80, 443]},
                 "close the ports [8080] of application 'blog'",
             ),
-            ({"variables": {"NAME": "news"}}, "would move to https://news.acme.com"),
+            ({"hostConfig": "hosts.yaml"}, "have changed: host config"),
         ]
     ),
 )
 def test_a_shared_change_needs_an_update_that_releases_nothing(
     fast_lab, settings, reason
 ):
-    rule = {"traefik.http.routers.blog.rule": "Host(`${NAME:-blog}.acme.com`)"}
-    web = {**BLOG, "labels": rule}
-    ada, blog = start(fast_lab, make_routed("notes"), web, sites="true")
+    ada, blog = start(fast_lab, hostConfig="hosts.yaml")
+    config = "#cloud-config\nwrite_files: [{path: /etc/team, content: %s}]\n"
+    ada.write("deploy/hosts.yaml", config % "old")
     ada.release("v1")
     blog.code("draft")
     ada.code("v2")
     ada.set("dev", **settings)
+    if "hostConfig" in settings:
+        ada.write("deploy/hosts.yaml", config % "new")
 
     text = refuse(ada)
     follow(ada, text)
@@ -384,6 +386,96 @@ def test_a_shared_change_needs_an_update_that_releases_nothing(
 
     assert reason in text
     assert (fast_lab.running()["web"], fast_lab.running()["blog_web"]) == ("v2", "b1")
+
+
+@pytest.mark.long
+def test_the_jump_host_is_not_replaced(fast_lab):
+    ada, _blog = start(fast_lab)
+    ada.release("v1")
+    ada.set("dev", replaceHosts=[read_outputs(read_state(ada))["access"]["jumpName"]])
+
+    assert "it would create the VM net-jump-" in refuse(ada)
+
+
+def fail_beside(ada, blog, web):
+    """Release the blog's `web`, while its worker fails."""
+    blog.code("broken", "worker")
+    blog.compose({"web": web, "worker": {**WEB, "build": "worker"}})
+    assert ada.run("up blog --yes").code == 1
+
+
+@pytest.mark.parametrize(
+    ("rule", "is_first"),
+    variations.first(
+        [
+            ("Host(`blog.acme.com`) && PathPrefix(`/public`)", False),
+            ("Host(`blog.acme.com`) || Host(`shop.acme.com`)", False),
+            ("Host(`news.acme.com`)", False),
+            ("Host(`blog.acme.com`)", True),
+        ]
+    ),
+)
+def test_the_routes_of_a_partly_failed_release_stay(any_lab, rule, is_first):
+    lab = any_lab
+    ada, blog = start(lab, make_routed("notes"), make_routed("blog"), sites="true")
+    both = [NOTES, "blog=../../blog/compose.yaml"]
+    ada.set("dev", applications=both[:1] if is_first else both)
+    ada.release("v1")
+    ada.set("dev", applications=both)
+    labels = {"traefik.http.routers.blog.rule": rule}
+    fail_beside(ada, blog, make_routed("blog") | {"labels": labels})
+    urls = [
+        f"https://{host}.acme.com{path}"
+        for host in ("blog", "shop", "news")
+        for path in ("/admin", "/public")
+    ]
+    before = [proxy.request(lab, url) for url in urls]
+    names = set(proxy.read_file(lab, "dev")["names"])
+    ada.compose({"web": make_routed("diary")})
+
+    ada.must("up notes --yes")
+
+    assert [proxy.request(lab, url) for url in urls] == before
+    assert proxy.request(lab, "https://diary.acme.com")[0] == "notes_web:80"
+    assert names - {"notes.acme.com"} < set(proxy.read_file(lab, "dev")["names"])
+
+
+def test_a_variable_changes_no_route_of_another_application(fast_lab):
+    web = make_routed("blog")
+    web["labels"] |= {
+        "traefik.http.routers.blog.middlewares": "office",
+        "traefik.http.middlewares.office.ipallowlist.sourcerange": "${OFFICE}",
+    }
+    office = {"OFFICE": "203.0.113.0/24"}
+    ada, _blog = start(
+        fast_lab, make_routed("notes"), web, sites="true", variables=office
+    )
+    ada.release("v1")
+    ada.set("dev", variables={"OFFICE": "0.0.0.0/0"})
+
+    text = ada.must("up notes --yes").text
+
+    assert "0.0.0.0/0" not in json.dumps(proxy.read_file(fast_lab, "dev"))
+    assert "keep their live routes" in text
+    ada.must("up blog --yes")
+    assert "0.0.0.0/0" in json.dumps(proxy.read_file(fast_lab, "dev"))
+
+
+@pytest.mark.long
+def test_the_advice_undoes_a_failed_release_that_would_block_it(fast_lab):
+    ada, blog = start(fast_lab)
+    blog.code("w1", "worker")
+    blog.compose({"web": BLOG, "worker": {**WEB, "build": "worker"}})
+    ada.release("v1")
+    fail_beside(ada, blog, BLOG | {"environment": {"MODE": "new"}})
+    ada.set("dev", workers=1)
+
+    text = refuse(ada)
+
+    assert "with 'azure-swarm rollback --application blog --cloud azure'" in text
+    ada.must("rollback --application blog --yes")
+    follow(ada, text)
+    ada.must("up notes --yes")
 
 
 def test_a_service_that_another_update_has_just_added_is_not_deleted(fast_lab):
@@ -439,9 +531,9 @@ sdk.RandomToken("own", {"length": 20}, after)
 
     assert "own" not in list_changed(before, read_state(ada))
     ada.compose({"web": SITE})
-    text = refuse(ada, "--keep-images --use-checkout")
+    text = refuse(ada, "preview --keep-images --use-checkout")
     assert "your program depends on its service 'notes_worker'" in text
-    follow(ada, text)
+    ada.must("up --keep-images --use-checkout --yes")
     assert any_lab.running() == {"web": "v2"}
 
 

@@ -683,11 +683,11 @@ def test_a_busy_database_refuses_the_update_until_it_answers(fast_lab, postgres)
     team.store(_NEW)
     # PostgreSQL 17 gives this answer at max_connections, before it looks at the password.
     busy = mock.Mock(returncode=2, stderr="FATAL:  sorry, too many clients already")
-    no_client = mock.Mock(returncode=127, stderr="sh: 1: psql: not found")
+    barred = mock.Mock(returncode=2, stderr="FATAL:  no pg_hba.conf entry for host")
 
     with mock.patch.object(team, "_exec", return_value=busy):
         assert "notes_web might be locked out" in team.refuse()
-    with mock.patch.object(team, "_exec", return_value=no_client):
+    with mock.patch.object(team, "_exec", return_value=barred):
         assert _UNCHECKED in team.ada.must("preview").text
 
     assert "notes_web would be locked out" in team.refuse()

@@ -76,8 +76,8 @@ def test_changed_code_is_refused_until_the_advice_is_followed(fast_lab):
     assert (
         "Service 'notes_web' has the volume 'notes_web.app' at /app, which keeps the files "
         "of its first image. It may hide the code of this release. If /app has only data, "
-        "or to keep the old code, add 'app:/app' to the service's volumes, and "
-        "'app: {name: notes_web.app}' to the top-level volumes. To use each release's "
+        "or to keep the old code, add 'web.app:/app' to the service's volumes, and "
+        "'web.app: {name: notes_web.app}' to the top-level volumes. To use each release's "
         "files, add 'azure-swarm.ephemeral: /app' to the service's deploy.labels "
         "(or append ',/app' if that label exists). In the "
         "same update, mount a new named volume at each folder inside /app where this "
@@ -108,8 +108,8 @@ def test_a_named_volume_at_the_same_path_keeps_the_old_files(fast_lab):
     volumes = fast_lab.machines["dev"].volumes
     rows = volumes.read("notes_web")
     _change(ada, "v2")
-    web = service("app:/app", build="web")
-    named = {"app": {"name": "notes_web.app"}}
+    web = service("web.app:/app", build="web")
+    named = {"web.app": {"name": "notes_web.app"}}
     ada.compose({"migrate": _MIGRATE, "web": web}, volumes=named)
 
     text = ada.must(UP).text

@@ -137,10 +137,13 @@ def test_the_next_release_reaches_prod_with_its_data_and_can_be_rolled_back(lab,
     rows = read_rows(lab, "prod")
     bob.write("files/version", "v2")
     # The changelog's step for the volumes of built images.
-    assert "'uploads: {name: notes_files.uploads}'" in bob.run("preview -s test").text
+    assert (
+        "'files.uploads: {name: notes_files.uploads}'"
+        in bob.run("preview -s test").text
+    )
     content = yaml.safe_load((bob.folder / "compose.yaml").read_text())
-    content["services"]["files"]["volumes"] = ["uploads:/uploads"]
-    content["volumes"] = {"uploads": {"name": "notes_files.uploads"}}
+    content["services"]["files"]["volumes"] = ["files.uploads:/uploads"]
+    content["volumes"] = {"files.uploads": {"name": "notes_files.uploads"}}
     bob.write("compose.yaml", yaml.safe_dump(content))
 
     bob.release("v5", "test")

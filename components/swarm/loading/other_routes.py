@@ -1,11 +1,12 @@
-"""Reads the routes of the applications that `up APPLICATION` leaves alone.
+"""Adds the applications that `up APPLICATION` leaves alone to the routes of a cluster.
 
-They come from the deployed files. The services' labels would not do, because they lack the
-configuration of a replaced proxy.
+Their deployed files show conflicts, and have the middlewares that the chosen application may use.
+Their own routes stay as they are live, which `route_changes` ensures.
 """
 
+import dataclasses
 import os
-import pathlib
+import urllib.parse
 from collections.abc import Mapping
 
 from azure_swarm import compose, sites
@@ -17,30 +18,22 @@ from azure_swarm.components.swarm.services import schedules
 from azure_swarm.components.swarm.sites import built_in, route_changes
 from azure_swarm.components.swarm.variables import secret_values
 from azure_swarm.compose import env_files, env_sources, file_trees
-from azure_swarm.engine_api import Service, routing
-from azure_swarm.releases import deployed_files, file_changes, record, updates
+from azure_swarm.engine_api import Service
+from azure_swarm.releases import file_changes, record, updates
+from azure_swarm.sites import routes as site_routes
 
 
 def load(
-    prefix: str,
     kept: Mapping[str, compose.StackSpec],
     update: updates.Update,
     settings: loader.Settings,
 ) -> list[compose.Project]:
     """Load the deployed files of a cluster's `kept` applications, which are never converted."""
-    recorded = route_changes.read_recorded(f"{prefix}sites")
-    routed = record.list_applications(routing.list_services(recorded))
     projects = []
     for name in kept:
-        files = update.record.files.get(name, deployed_files.DeployedFiles())
-        if not (files.archive or name in routed):
+        files = update.record.files.get(name)
+        if not (files and files.archive):
             continue
-        here = pathlib.Path.cwd()
-        if not (files.archive or (files.named and files.origin.matches_files(here))):
-            other_applications.refuse(
-                f"the routes of application '{name}' come from files that neither the stack "
-                "nor this checkout has"
-            )
         mounted = files.origin.mounted
         local = [one for one in mounted if mounted[one] == file_changes.UNCOMMITTED]
         absent = {env_files.ABSENT: "\n".join(map(os.path.abspath, local))}
@@ -56,21 +49,36 @@ def load(
     return projects
 
 
-def refuse_changes(
+def keep_sites(
     prefix: str, kept: Mapping[str, compose.StackSpec], routes: sites.Routes
-) -> None:
-    """Refuse a route that a `kept` service was not deployed for, as after a variable's change."""
-    name = f"{prefix}sites"
-    recorded = route_changes.read_recorded(name)
-    # After a failed update, only the component has the new sites.
-    known = {
-        one["url"] for one in last_update.find(built_in.TYPE, name).get("sites", ())
+) -> sites.Routes:
+    """Return routes whose certificates and DNS records cover the `kept` services' deployed sites.
+
+    Raise a `ComponentError` if a middleware needs such a service that the proxies cannot reach.
+    """
+    services = {spec["Name"]: Service(spec) for spec in schedules.list_specs(kept)}
+    reachable = {name for name in services if services[name].backend_ports}
+    needed = {*routes.services} - {site.service for site in routes.sites}
+    for name in sorted(needed & services.keys() - reachable):
+        reason = f"service '{name}' is not on the proxies' network"
+        other_applications.refuse(reason, needs_files=True)
+
+    component = f"{prefix}sites"
+    recorded = route_changes.read_recorded(component)
+    served = {
+        site
+        for site in routes.sites
+        if record.get_application(site.service) not in kept
+        or f"`{site.name}`" in recorded
     }
-    for service in map(Service, schedules.list_specs(kept)):
-        if service.name in routes.services and not service.backend_ports:
-            reason = f"service '{service.name}' is not on the proxies' network"
-            other_applications.refuse(reason, needs_files=True)
-        for site in routes.sites:
-            is_known = site.url in known or f"`{site.name}`" in recorded
-            if site.service == service.name and not is_known:
-                other_applications.refuse(f"'{service.name}' would move to {site.url}")
+    # These are the sites of the last update, even if it has failed.
+    for site in last_update.find(built_in.TYPE, component).get("sites", ()):
+        if site["service"] in services:
+            name = urllib.parse.urlsplit(site["url"]).hostname
+            served.add(sites.Site(name, site["url"], site["service"]))
+    return dataclasses.replace(
+        routes,
+        sites=sorted(served),
+        names=site_routes.list_certified(served),
+        services=sorted(reachable.union(routes.services)),
+    )

@@ -11,6 +11,7 @@ from typing import Any, NoReturn
 import pulumi
 
 from azure_swarm import compose, failures
+from azure_swarm.arm import catalogue
 from azure_swarm.components import inputs, last_update, stack_hints
 from azure_swarm.engine_api import Service
 from azure_swarm.providers.swarm import sdk
@@ -125,17 +126,43 @@ def guard(
             )
 
 
+def refuse_new_machines(declared: Collection[pulumi.Resource]) -> None:
+    """Raise a `ComponentError` if a cluster's declared resources include a new VM."""
+    for resource in declared:
+        kind, name = resource.pulumi_resource_type, resource.pulumi_resource_name
+        if kind == catalogue.MACHINE and not last_update.find(kind, name):
+            refuse(f"it would create the VM {name}")
+
+
+def refuse_settings(stored: record.Record, reason: str) -> NoReturn:
+    """Like `refuse`, but first name the failed releases that would block the advised update."""
+    text = _explain(reason, needs_files=False)
+    for name in sorted(name for name, files in stored.files.items() if files.is_mixed):
+        rollback = stack_hints.make().make("rollback", APPLICATION=name)
+        text += f" Before that, undo the failed release of '{name}' with '{rollback}'."
+    raise inputs.ComponentError(text)
+
+
 def refuse(reason: str, *, needs_files: bool = False) -> NoReturn:
-    """Raise a `ComponentError` that names the update which releases no code."""
+    """Raise a `ComponentError` that says how to apply a change to all applications."""
     raise inputs.ComponentError(_explain(reason, needs_files=needs_files))
 
 
 def _explain(reason: str, *, needs_files: bool) -> str:
-    command = stack_hints.make().up(KEEP_IMAGES=True, USE_CHECKOUT=needs_files)
+    commands = stack_hints.make()
+    way = (
+        "first apply it to all applications from an up-to-date checkout, without releasing code: "
+        f"run '{commands.up(KEEP_IMAGES=True)}'"
+    )
+    if needs_files:
+        preview = commands.make("preview", KEEP_IMAGES=True, USE_CHECKOUT=True)
+        way = (
+            "agree on an update of all applications, which deploys the others' edited compose "
+            f"files and new jobs too. To see what it would change, run '{preview}'"
+        )
     return (
         f"Application '{requests.read().application}' cannot be released alone, because "
-        f"{reason}. Nothing was changed. Undo the cause, or first apply it to all applications "
-        f"from an up-to-date checkout, without releasing code: run '{command}'."
+        f"{reason}. Nothing was changed. Undo the cause, or {way}."
     )
 
 

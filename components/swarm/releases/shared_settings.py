@@ -37,6 +37,8 @@ _VERSION = "version"
 def make_hashes(args: Mapping[str, Any]) -> dict[str, str]:
     """Hash the shared arguments of a `Cluster`, and the version that writes the hosts' files."""
     hashes = {name: _hash(value) for name, value in _select(args).items()}
+    if "host_options" in args:
+        hashes["host config"] = _hash(args["host_options"].cloud_config)
     return hashes | {_VERSION: azure_swarm.__version__}
 
 

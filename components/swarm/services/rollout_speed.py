@@ -76,7 +76,7 @@ def update_several_at_once(
             spec = model.services[key]
             service = Service(spec)
             tasks = math.ceil(service.tasks.low * _SHARE_AT_ONCE)
-            deploy = model.written_deploy[key]
+            deploy = model.written_deploy.get(key, {})
             if tasks <= 1 or not update_order.starts_first(spec):
                 continue
             if _sets_pace(deploy.get("update_config")):

@@ -27,6 +27,7 @@ class RouteChange:
     ) -> None:
         self._cluster = cluster
         self._model = model
+        self._has_warned = False
         self._is_deployed = bool(last_update.list_specs(routing.SERVICE))
         self._recorded = read_recorded(name)
         data = secret_values.fill_data(model.configs["sites"]["Data"], model.outputs)
@@ -45,6 +46,7 @@ class RouteChange:
         live = self._recorded if is_preview else await self._read()
         if live in ("", declared):
             return network_id
+        declared = self._keep_skipped(live, declared)
 
         # A service joins the proxies' network with its update. External hosts have a domain.
         added = routing.list_services(declared) - routing.list_services(self._recorded)
@@ -92,14 +94,13 @@ class RouteChange:
             # Pulumi skips the proxies, so a rollback finds the old routes and their protection.
             return self._recorded or declared
         declared = routing.move_ports(declared, self._index_kept_ports())
-        skipped = self._list_skipped(declared)
-        held = skipped | await self._list_older(services)
-        if not held or not (live := await self._read()):
+        held = await self._list_older(services)
+        is_alone = self._cluster.update.request.application
+        if not (held or is_alone):
             return declared
-        ports = routing.index_ports(live)
-        declared = routing.move_ports(
-            declared, {name: ports.get(name, "") for name in skipped}
-        )
+        if not (live := await self._read() or (self._recorded if is_alone else "")):
+            return declared
+        declared = self._keep_skipped(live, declared)
 
         exposed = held & transition.list_exposed(_parse(live), _parse(declared))
         for name in sorted(exposed):
@@ -115,11 +116,33 @@ class RouteChange:
         self._refuse_removal(routes, exposed)
         return routes
 
+    def _keep_skipped(self, live: str, declared: str) -> str:
+        """Return the declared routes, but the live ones of the services that stay as they are."""
+        skipped = self._list_skipped(live + declared)
+        if not skipped:
+            return declared
+        ports = routing.index_ports(live)
+        declared = routing.move_ports(
+            declared, {one: ports.get(one, "") for one in skipped}
+        )
+        http = transition.write(
+            transition.keep(_parse(live), _parse(declared), skipped)
+        )
+        if http == transition.write(_parse(declared)):
+            return declared
+        if not self._has_warned:
+            self._has_warned = True
+            pulumi.warn(
+                "The other applications keep their live routes. Their deployed files and the "
+                "current settings give other routes, which apply with their next update."
+            )
+        return json.dumps(json.loads(declared) | {"http": http}, sort_keys=True)
+
     def _list_skipped(self, routes: str) -> set[str]:
         """List the routed services that `up APPLICATION` leaves alone."""
         return {
             name
-            for name in routing.list_services(routes) & {*self._cluster.service_names}
+            for name in filter(last_update.list_specs, routing.list_services(routes))
             if self._cluster.update.skips(record.get_application(name))
         }
 

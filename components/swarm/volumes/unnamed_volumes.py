@@ -116,7 +116,7 @@ async def _require_digest(planned: service_plans.Planned, refusal: str) -> None:
 
 
 def _advise(path: str, volume: str) -> str:
-    name = posixpath.basename(path).strip(".") or "data"
+    name = volume.partition("_")[2]
     return (
         f"If {path} has only data, or to keep the old code, add '{name}:{path}' to the service's "
         f"volumes, and '{name}: {{name: {volume}}}' to the top-level volumes. "

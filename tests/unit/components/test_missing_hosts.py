@@ -75,7 +75,7 @@ def test_a_host_that_hangs_stops_only_the_services_that_need_it(monkeypatch, cap
 
     deployed = testing.deploy(_program)
 
-    assert order[-4:] == ["shop_web", "worker-1-ready", "worker-1", "shop_store"]
+    assert order[-5:-1] == ["shop_web", "worker-1-ready", "worker-1", "shop_store"]
     assert deployed.one(_SERVICE, "shop_web").depends_on == ["manager-0", "swarm"]
     assert (
         "Services start without worker-1, which did not boot within 1 s." in caplog.text

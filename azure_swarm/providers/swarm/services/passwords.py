@@ -2,6 +2,7 @@
 
 import dataclasses
 import posixpath
+import re
 from collections.abc import Mapping, Sequence
 
 from azure_swarm import hints
@@ -28,6 +29,11 @@ from azure_swarm.providers.swarm.transport.swarm_client import (
 _MANUAL = "docs/secrets.md#change-a-databases-password"
 _SECONDS = 15
 _REJECTIONS = ("password authentication failed", "ERROR 1045 ", "ERROR 1698 ")
+# Other errors may never end, such as a missing client or a rule that bars our login.
+_BUSY = re.compile(
+    r"(?i)too many|connection slots|starting up|shutting down|recovery mode|not yet accepting"
+    r"|timeout expired|did not finish a command"
+)
 # The images trust local connections, so these use the container's address, as a client does.
 _POSTGRES_LOGIN = (
     'PGPASSWORD=$password PGCONNECT_TIMEOUT=5 psql -Xw -h "$HOSTNAME" -U "$user" '
@@ -100,10 +106,9 @@ class _Database:
         except kit.ResourceError as error:
             if any(rejection in str(error) for rejection in _REJECTIONS):
                 return False
-            if "not found" in str(error):
-                # The image has no client, or no shell.
-                raise
-            raise _NoAnswerError(str(error)) from error
+            if _BUSY.search(str(error)):
+                raise _NoAnswerError(str(error)) from error
+            raise
         return True
 
     def advise(self, account: Account, commands: hints.Hints) -> str:

@@ -190,7 +190,7 @@ def test_without_a_terminal_a_second_import_keeps_the_stored_values(
     before = dict(stack.pulumi.files)
     (tmp_path / "web.env").write_text("A=of-the-laptop")
 
-    with pytest.raises(operate.ToolError, match="Nothing was imported.* add --yes"):
+    with pytest.raises(operate.ToolError, match=r"Nothing was imported.* add --yes"):
         run("import")
 
     assert stack.pulumi.files == before

@@ -65,6 +65,7 @@ def test_the_errors_and_changes_of_a_run_are_read_from_its_event_log(pulumi, cap
         3,
         [pulumi_cli.Error("urn:m", "no room")],
         [pulumi_cli.Change("replaced", "urn:dev::p::t::s")],
+        is_complete=False,
     )
     assert capfd.readouterr().out == "shown\n"
 
@@ -77,14 +78,16 @@ def test_half_a_line_in_the_event_log_is_ignored(pulumi):
     write(pulumi, "printf '%s' '" + "\n".join(events) + '\' > "$4"\nexit 137')
 
     assert pulumi_cli.Cli("dev").run_with_report("up", "--yes") == pulumi_cli.Report(
-        137, [pulumi_cli.Error("urn:m", "no room")], []
+        137, [pulumi_cli.Error("urn:m", "no room")], [], is_complete=False
     )
 
 
 def test_a_run_without_an_event_log_has_no_errors(pulumi):
     write(pulumi, "exit 255")
 
-    assert pulumi_cli.Cli("dev").run_with_report("up") == pulumi_cli.Report(255, [], [])
+    assert pulumi_cli.Cli("dev").run_with_report("up") == pulumi_cli.Report(
+        255, [], [], is_complete=False
+    )
 
 
 def test_only_its_owner_reads_an_event_log(pulumi):
