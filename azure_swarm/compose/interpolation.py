@@ -29,6 +29,8 @@ _WITHOUT_DEFAULT = re.compile(
     rf"\$(?:\$|(?P<named>{_NAME})(?!:?[-?])|\{{(?P<braced>{_NAME})\}})"
 )
 _MAXIMUM_DEPTH = 20
+# Twice the size of the largest config.
+_MOST_CHARACTERS = 2**21
 
 LEADING_PWD = re.compile(r"^\$(PWD|\{PWD\})(?=[/:]|$)")
 PROJECT_FOLDER = "./$PWD"
@@ -184,6 +186,10 @@ def replace_variables(
         parts.append(value)
 
     parts.append(text[position:])
+    if sum(map(len, parts)) > max(len(text), _MOST_CHARACTERS):
+        raise errors.Refusal(
+            f"must not grow beyond {_MOST_CHARACTERS} characters through its variables."
+        )
     return secret_texts.inherit("".join(parts), *parts)
 
 

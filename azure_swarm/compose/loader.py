@@ -37,6 +37,7 @@ _Sections = dict[str, model.Section]
 _Chain = tuple[tuple[str, str], ...]
 _Reader = Callable[[pathlib.Path], list[documents.Document]]
 _LONGEST_CHAIN = 100
+_MOST_INCLUDES = 1000
 # Entries of lists and mappings that services may inherit, all together.
 _MAXIMUM_INHERITED = 200_000
 # The names of the files to which Docker Compose adds an override file by itself.
@@ -230,6 +231,7 @@ class _Loader:
         self._dialect = dialect
         self._root = root
         self._inherited = 0
+        self._includes = 0
         # By the file and name of a service, the project's services that are it or inherit
         # from it. Each merged file is also listed, with the name "" for both.
         self._users: dict[tuple[str, str], set[str]] = collections.defaultdict(set)
@@ -595,6 +597,10 @@ class _Loader:
             raise source.refuse(path, "must not form a cycle.")
         if len(chain) >= _LONGEST_CHAIN:
             text = f"must not lead through more than {_LONGEST_CHAIN} files."
+            raise source.refuse(path, text)
+        self._includes += 1
+        if self._includes > _MOST_INCLUDES:
+            text = f"must not be followed more than {_MOST_INCLUDES} times in total."
             raise source.refuse(path, text)
 
         directory = files[0].file.parent
