@@ -187,7 +187,7 @@ def test_a_rejected_password_is_refused_until_the_printed_command_has_run(
 def _store_env(team, text):
     team.ada.set("dev", variables=None)
     team.ada.write(".env", text)
-    team.ada.must("env import")
+    team.ada.must("env import --yes")
 
 
 def _make_release():

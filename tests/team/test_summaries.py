@@ -59,7 +59,7 @@ def test_the_summary_explains_every_change_that_pulumi_plans(lab):
     unnamed = {urn.rpartition("::")[2] for urn in changed}
     unnamed -= {name for name in unnamed if name in summary}
     # The lines of an image and of a replaced host stand for these parts.
-    assert unnamed == {"notes_web-build", "notes_web-push", "manager-0-24f1f7-settings"}
+    assert unnamed == {"notes_web-build", "notes_web-push", "manager-0-99541f-settings"}
     assert "Build     image notes_web\n" in summary
     assert "Create    azure-native:resources:ResourceGroup reports\n" in summary
     assert "Replace   host manager-0: " in summary
