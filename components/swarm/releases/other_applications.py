@@ -129,7 +129,8 @@ def guard(
 def refuse_new_machines(declared: Collection[pulumi.Resource]) -> None:
     """Raise a `ComponentError` if a cluster's declared resources include a new VM."""
     for resource in declared:
-        kind, name = resource.pulumi_resource_type, resource.pulumi_resource_name
+        kind = resource.pulumi_resource_type
+        name = resource.pulumi_resource_name
         if kind == catalogue.MACHINE and not last_update.find(kind, name):
             refuse(f"it would create the VM {name}")
 
