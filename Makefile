@@ -87,7 +87,7 @@ test: setup ## Run `check` without its slow tests, and deploy, change and destro
 test-smoke:
 	@env -u MAKEFLAGS $(python) -m tests.smoke $(if $(all_steps),,--short)
 
-test-ci: test ## Run `check`, `smoke` and the other suites, without the long tests (about 40 minutes on two cores)
+test-ci: test ## Run `check`, `smoke` and the other suites, without the long tests (30 to 50 minutes on two cores)
 	@$(MAKE) --no-print-directory -j 2 test-edits test-suites marked='not long'
 
 test-long: setup ## Run the tests with the mark `long` (several hours)
